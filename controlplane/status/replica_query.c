@@ -147,6 +147,13 @@ const char *cn_replica_query_why(const struct cn_status *s, const struct cn_stat
 
 /* A group. */
 
+bool cn_replica_query_is_non_voter(
+	const struct cn_replica_group *g, const struct cn_status_replica *r)
+{
+	return g->n_copies != 0 && g->voters != NULL && r->id != 0 &&
+	       !cn_ids_has(g->voters, g->replicas, r->id);
+}
+
 /** A replica that differs, or may yet, still votes, but must not be what a stop relies on. */
 static bool passes(
 	const struct cn_status *s, const struct cn_status_replica *r, struct cn_replica_filter f)

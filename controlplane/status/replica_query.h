@@ -101,6 +101,10 @@ const struct cn_status_replica_health *cn_replica_query_health(
 void cn_replica_query_sections(const struct cn_status *s, const struct cn_status_replica *r,
 	struct cn_report_sections *ret);
 
+/** @return whether the group's copies show that this replica has no vote. @role any */
+bool cn_replica_query_is_non_voter(
+	const struct cn_replica_group *g, const struct cn_status_replica *r);
+
 /** @return a service's version and verdict; a silent replica's verdict is unknown. @role any */
 struct cn_logic_report cn_replica_query_logic(
 	const struct cn_status *s, const struct cn_status_replica *r);

@@ -15,7 +15,7 @@
 enum cn_replies_verdict {
 	CN_REPLIES_UNKNOWN = 0,    /**< it is no service, or runs release 0.4.0 */
 	CN_REPLIES_UNCOMPARED = 1, /**< no peer has applied a span with any of them too */
-	CN_REPLIES_PENDING = 2,    /**< it has just started, and waits for its peers' hashes */
+	CN_REPLIES_PENDING = 2,    /**< it is loading, or then waits for its peers' hashes */
 	CN_REPLIES_AGREE = 3,
 	CN_REPLIES_UNDECIDED = 4, /**< they differ from a peer's, and no majority decides */
 	CN_REPLIES_DIFFER = 5,    /**< from those of an agreeing majority */

@@ -58,7 +58,15 @@ static void disturb_comparison(uint64_t nonce)
 	}
 }
 
-static void disturb_group(void)
+/** @return whether only the replicas of a service with versions would act on the message */
+static bool needs_service(const struct cn_durable_msg *m)
+{
+	return m->header.kind >= CN_DURABLE_PROPOSE_SERVICE ||
+	       (m->header.kind == CN_DURABLE_ANSWER && m->len != 0) ||
+	       (m->header.kind == CN_DURABLE_REQUEST && m->request.change >= CN_DURABLE_UPGRADE);
+}
+
+static void disturb_group(bool is_service)
 {
 	static const uint8_t write[200];
 
@@ -71,6 +79,8 @@ static void disturb_group(void)
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].clock_offset = -(int64_t)CN_BED_EPOCH;
 		bed.replicas[i].config.digest = digest;
+		bed.replicas[i].config.service = is_service;
+		bed.replicas[i].config.max_version = is_service ? 1 + i : 0;
 	}
 	cn_bed_start(&bed.replicas[0]);
 	cn_bed_start(&bed.replicas[1]);
@@ -104,10 +114,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (m.header.kind == CN_DURABLE_DIGEST) {
 			disturb_comparison(m.digest.request.nonce);
 		}
-		disturb_group();
-	} else if ((cn_durable_record_decode(input, size, &record) && size <= sizeof record) ||
-		   (cn_replica_report_decode(input, size, &report) && report.clock_ns != 0)) {
-		disturb_group();
+		disturb_group(needs_service(&m));
+	} else if (cn_durable_record_decode(input, size, &record) && size <= sizeof record) {
+		disturb_group(false);
+	} else if (cn_replica_report_decode(input, size, &report) && report.clock_ns != 0) {
+		disturb_group(report.sections.spans.run != 0);
 	}
 	free(aligned);
 	return 0;

@@ -41,6 +41,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		header.time_ns = ++header.index;
 		header.kind = CN_ENTRY_WRITE + data[at] % 4u;
 		header.len = (uint32_t)CN_MIN((size_t)data[at + 1], size - at - 2);
+		/* cn_entry_at() admits an upgrade of this length only. */
+		if (data[at] >= 0x80 && header.len == sizeof(struct cn_upgrade)) {
+			header.kind = CN_ENTRY_UPGRADE;
+		}
 		try_entry(&all, &header, data + at + 2);
 	}
 	cn_fuzz_sessions_check_image(&all);

@@ -71,9 +71,13 @@ struct cn_phrase cn_logic_output_doubts(const struct cn_status *s, const struct 
 {
 	struct cn_phrase p = cn_logic_output_undecided(s, g);
 	struct cn_phrase ids = {0};
+	bool compares = false;
 
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
-		if (cn_replica_query_logic(s, r).verdict == CN_REPLIES_UNCOMPARED) {
+		const uint32_t verdict = cn_replica_query_logic(s, r).verdict;
+
+		compares |= verdict != CN_REPLIES_UNKNOWN;
+		if (verdict == CN_REPLIES_UNCOMPARED) {
 			cn_phrase_append(&ids, "%s%u", ids.text[0] != '\0' ? ", " : "", r->id);
 		}
 	}
@@ -84,6 +88,12 @@ struct cn_phrase cn_logic_output_doubts(const struct cn_status *s, const struct 
 			"No replies of group \"%s\" could be compared yet (replicas: %s), so "
 			"changed rules would not show.\n",
 			g->name, ids.text);
+	}
+	if (compares && g->end - g->begin < (ptrdiff_t)g->replicas) {
+		cn_phrase_append(&p,
+			"A voter of group \"%s\" is not running. If it is getting a new program, "
+			"wait until its replies have been compared.\n",
+			g->name);
 	}
 	return p;
 }

@@ -16,7 +16,7 @@ void cn_logic_output_json(
 struct cn_phrase cn_logic_output_undecided(
 	const struct cn_status *s, const struct cn_replica_group *g);
 
-/** @return a line on that, or on replies that could not be compared; or "". @role any */
+/** @return lines on that, and on replies that could not be compared; or "". @role any */
 struct cn_phrase cn_logic_output_doubts(
 	const struct cn_status *s, const struct cn_replica_group *g);
 

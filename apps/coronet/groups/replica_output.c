@@ -206,12 +206,6 @@ static void append_absent(const struct cn_replica_group *g, struct cn_phrase *p)
 	}
 }
 
-static bool is_non_voter(const struct cn_replica_group *g, const struct cn_status_replica *r)
-{
-	return g->n_copies != 0 && g->voters != NULL && r->id != 0 &&
-	       !cn_ids_has(g->voters, g->replicas, r->id);
-}
-
 struct cn_phrase cn_replica_output_causes(
 	const struct cn_status *s, const struct cn_replica_group *g)
 {
@@ -227,7 +221,7 @@ struct cn_phrase cn_replica_output_causes(
 		why = why[0] == '\0' && is_pending ? "Its replies are being compared." : why;
 		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0 || is_pending ||
 			    cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS) &&
-			!is_non_voter(g, r)) {
+			!cn_replica_query_is_non_voter(g, r)) {
 			cn_phrase_append(&p, " Process %u on node %u (%s)%s%s", r->pid, r->node,
 				cn_replica_query_name(condition), why[0] != '\0' ? ": " : ".", why);
 			n++;

@@ -47,7 +47,7 @@ static enum cn_stop_answer check_quorum(
 /** The replicas of a group, by what the comparison of their replies has found. */
 struct replies {
 	bool stops_odd, stops_other;
-	bool keeps_suspect; /**< one that stays differs from the majority, or is being compared */
+	bool keeps_suspect; /**< a voter that stays differs, or has yet to be compared */
 };
 
 static struct replies replies_of(const struct cn_status *s, const struct cn_replica_group *g,
@@ -61,7 +61,7 @@ static struct replies replies_of(const struct cn_status *s, const struct cn_repl
 		if (cn_ids_has(q->nodes.id, q->nodes.n, r->node)) {
 			ret.stops_odd |= verdict == CN_REPLIES_DIFFER;
 			ret.stops_other |= verdict != CN_REPLIES_DIFFER;
-		} else if (r->is_copy != 0) {
+		} else if (!cn_replica_query_is_non_voter(g, r)) {
 			ret.keeps_suspect |=
 				verdict == CN_REPLIES_DIFFER || verdict == CN_REPLIES_PENDING;
 		}

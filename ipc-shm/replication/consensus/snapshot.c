@@ -25,8 +25,7 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 		info.voters = (struct cn_voters){
 			.index = d->log.voters[0].index, .n = 1, .ids = {d->log.state.replica}};
 		info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.skip_to;
-		/* A created group has one founder, and so begins at that program's highest version.
-		 */
+		/* A created group begins at its one founder's highest version. */
 		if (d->log.last.index == 0 && d->config.max_version != 0) {
 			info.flags |= CN_SNAPSHOT_UPGRADED;
 			info.protocol[CN_SNAPSHOT_VERSION] = d->config.max_version;

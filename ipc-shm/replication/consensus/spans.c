@@ -31,10 +31,11 @@ void cn_spans_add(struct cn_durable *d, uint64_t index, uint64_t hash)
 		/* Incarnations are random, so this differs from the earlier runs of this id. */
 		s->run = (uint32_t)(d->host.incarnation * 1000003 + s->n_changes) << 1 | 1;
 		s->from = index - 1;
-		s->sum = 0;
+		s->sum = s->last_output = 0;
 	}
 	s->last = index;
 	s->sum += hash;
+	s->last_output = hash != 0 ? index : s->last_output;
 	s->recent[index % CN_SPANS_RECENT] = s->sum;
 	if (index % CN_SPAN_LEN == 0) {
 		s->spans[index / CN_SPAN_LEN % CN_SPANS_KEPT] = s->sum;
@@ -96,6 +97,9 @@ void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sectio
 		return;
 	}
 	ret->logic = s->verdict;
+	if (s->verdict.verdict == CN_REPLIES_UNKNOWN) {
+		ret->logic.verdict = CN_REPLIES_PENDING; /* the first tick has yet to come */
+	}
 	ret->logic.version = d->service.sessions.version;
 	ret->logic.min_version = d->config.min_version;
 	ret->logic.max_version = d->config.max_version;

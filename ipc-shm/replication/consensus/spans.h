@@ -20,8 +20,8 @@ struct cn_durable;
 /** The comparison with one run of another replica. It outlives that replica's process. */
 struct cn_spans_peer {
 	uint32_t id;
-	struct cn_spans_report
-		heard;      /**< its last report, but the sums wait until they are reached */
+	/** Its last report, but the sums wait until they are reached. */
+	struct cn_spans_report heard;
 	uint32_t verdict;   /**< its own enum cn_replies_verdict */
 	bool sums_are_ours; /**< the sums in `heard` were chosen for this replica's run */
 	bool is_settled;    /**< such sums have been compared */
@@ -33,12 +33,13 @@ struct cn_spans_peer {
 };
 
 struct cn_durable_spans {
-	uint32_t run;        /**< 0: there is none */
-	uint64_t from, last; /**< the run has the entries behind `from`, up to `last` */
-	uint64_t sum;        /**< at `last`; at `from` it is 0 */
-	cn_ns pending_until; /**< 0 until the run is first current */
-	uint64_t n_changes;  /**< that the peers or the administrator are to learn at once */
-	bool is_due;         /**< sums wait for the comparison, or the verdict may have changed */
+	uint32_t run;         /**< 0: there is none */
+	uint64_t from, last;  /**< the run has the entries behind `from`, up to `last` */
+	uint64_t sum;         /**< at `last`; at `from` it is 0 */
+	uint64_t last_output; /**< the run's last index with a reply or a timer, or 0 */
+	cn_ns pending_until;  /**< 0 until the run is first current */
+	uint64_t n_changes;   /**< that the peers or the administrator are to learn at once */
+	bool is_due;          /**< sums wait for the comparison, or the verdict may have changed */
 	struct cn_logic_report verdict; /**< without the versions */
 	uint32_t n_peers;
 	struct cn_spans_peer peers[CN_SPANS_PEERS_MAX];

@@ -20,6 +20,16 @@ static uint32_t match_by(const struct cn_spans_peer *judge, uint32_t id, uint32_
 	return finding != NULL ? finding->match : CN_SPANS_UNMATCHED;
 }
 
+/** One of the two findings may be outdated, and stays so if its replica has stopped. */
+static bool agree(const struct cn_spans_peer *a, const struct cn_spans_peer *b)
+{
+	const uint32_t match =
+		CN_MAX(match_by(a, b->id, b->heard.run), match_by(b, a->id, a->heard.run));
+
+	return a == b || match == CN_SPANS_SILENT || match == CN_SPANS_EQUAL ||
+	       CN_MUTANT(spans_majority_need_not_agree);
+}
+
 /** @return whether a majority differs from this replica, and agrees with that peer */
 static bool leads_majority(const struct cn_durable *d, const struct cn_spans_peer *leader)
 {
@@ -27,22 +37,37 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	uint32_t n = 0;
 
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		const uint32_t match =
-			p != leader ? match_by(leader, p->id, p->heard.run) : CN_SPANS_EQUAL;
-
 		n += p->match == CN_SPANS_DIFFERENT &&
-		     cn_durable_is_voter(&d->history.voters, p->id) &&
-		     (match == CN_SPANS_SILENT || match == CN_SPANS_EQUAL ||
-			     CN_MUTANT(spans_majority_need_not_agree));
+		     cn_durable_is_voter(&d->history.voters, p->id) && agree(leader, p);
 	}
 	return 2 * n > d->history.voters.n;
 }
 
+/** A comparison without a reply or a timer settles nothing once this replica has made one. */
 static bool is_settled(const struct cn_durable_spans *s, uint32_t id)
 {
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
 		if (p->id == id) {
-			return p->is_settled;
+			return p->is_settled &&
+			       (p->match >= CN_SPANS_EQUAL || p->hi >= s->last_output);
+		}
+	}
+	return false;
+}
+
+/** @return whether a peer differs, and a voter that might settle the matter has yet to be heard */
+static bool difference_awaits_voter(const struct cn_durable *d)
+{
+	const struct cn_durable_spans *s = &d->spans;
+	const struct cn_voters *voters = &d->history.voters;
+	bool differs = false;
+
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		differs |= p->match == CN_SPANS_DIFFERENT;
+	}
+	for (uint32_t i = 0; differs && i < voters->n; i++) {
+		if (voters->ids[i] != d->log.state.replica && !is_settled(s, voters->ids[i])) {
+			return true;
 		}
 	}
 	return false;
@@ -51,7 +76,14 @@ static bool is_settled(const struct cn_durable_spans *s, uint32_t id)
 /** Without this, a script could stop the next node between a start and the first comparison. */
 static bool is_pending(const struct cn_durable *d)
 {
-	if (d->now >= d->spans.pending_until || CN_MUTANT(spans_never_pending)) {
+	if (CN_MUTANT(spans_never_pending)) {
+		return false;
+	}
+	/* A replica that is still loading will be compared, unless a full disk keeps it back. */
+	if (d->spans.pending_until == 0) {
+		return cn_durable_reason(d) != CORONET_REASON_DISK_FULL;
+	}
+	if (d->now >= d->spans.pending_until) {
 		return false;
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
@@ -62,7 +94,7 @@ static bool is_pending(const struct cn_durable *d)
 			return true;
 		}
 	}
-	return false;
+	return difference_awaits_voter(d);
 }
 
 struct cn_logic_report cn_spans_judge(const struct cn_durable *d)

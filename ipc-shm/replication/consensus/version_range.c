@@ -58,11 +58,24 @@ bool cn_durable_version_admits(struct cn_durable *d, const struct cn_entry *e)
 	return cn_durable_expect_version(d, version, CN_VERSION_OF_LOG);
 }
 
-bool cn_durable_version_is_unchecked(const struct cn_durable *d)
+uint32_t cn_durable_version_flags(const struct cn_durable *d)
 {
-	return d->config.service &&
-	       !cn_durable_is_voter(&d->history.voters, d->log.state.replica) &&
-	       (!cn_durable_has_opening(d) || d->service.sessions.version < d->config.min_version);
+	if (!d->config.service || cn_durable_is_voter(&d->history.voters, d->log.state.replica) ||
+		(cn_durable_has_opening(d) &&
+			d->service.sessions.version >= d->config.min_version)) {
+		return 0;
+	}
+	return CN_RECORD_UNCHECKED | (d->config.min_version != 0 ? CN_RECORD_LACKS_0 : 0);
+}
+
+bool cn_durable_version_suits(const struct cn_durable *d, const struct cn_durable_record *r)
+{
+	if (!(r->flags & CN_RECORD_UNCHECKED) || CN_MUTANT(version_adds_unchecked)) {
+		return true;
+	}
+	/* A group without versions does not wait until the new replica has loaded its state. */
+	return cn_durable_has_opening(d) && d->service.sessions.version == 0 &&
+	       !(r->flags & CN_RECORD_LACKS_0);
 }
 
 void cn_durable_version_range_tick(struct cn_durable *d)

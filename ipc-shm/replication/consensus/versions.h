@@ -70,8 +70,15 @@ bool cn_durable_expect_version(struct cn_durable *d, uint64_t version, enum cn_v
 bool cn_durable_version_admits(struct cn_durable *d, const struct cn_entry *e);
 /** @return whether a peer's snapshot may replace the own; likewise. @role owner */
 bool cn_durable_version_admits_snapshot(struct cn_durable *d, const struct cn_snapshot_info *info);
-/** @return whether the replica has yet to find the group's version in its range. @role owner */
-bool cn_durable_version_is_unchecked(const struct cn_durable *d);
+/** @return the flags of a record that tell whether the range has been checked. @role owner */
+uint32_t cn_durable_version_flags(const struct cn_durable *d);
+/**
+ * The version changes only with the epoch, so a record of this epoch vouches for its sender.
+ *
+ * @return whether that sender's program is known to have the group's version
+ * @role owner
+ */
+bool cn_durable_version_suits(const struct cn_durable *d, const struct cn_durable_record *r);
 /** Ends a replica whose program lacks the group's present version. @role owner */
 void cn_durable_version_range_tick(struct cn_durable *d);
 

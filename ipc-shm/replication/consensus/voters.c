@@ -154,10 +154,7 @@ static enum cn_durable_outcome judge(
 		if (is_kept_out(d, request->id)) {
 			return CN_DURABLE_OLD_RELEASE;
 		}
-		/* The version changes only with the epoch, so a record vouches for its sender's
-		 * range. */
-		if (r == NULL ||
-			((r->flags & CN_RECORD_UNCHECKED) && !CN_MUTANT(version_adds_unchecked)) ||
+		if (r == NULL || !cn_durable_version_suits(d, r) ||
 			*ret_index < CN_MAX(d->config_request.commit, d->history.base.index + 1)) {
 			return CN_DURABLE_CATCHING_UP;
 		}

@@ -142,6 +142,13 @@ static bool valid_request(const struct cn_durable_request *r)
 	return r->id != 0 && (r->change == CN_DURABLE_ADD || r->change == CN_DURABLE_REMOVE);
 }
 
+static bool valid_plan(const struct cn_upgrade_plan *plan)
+{
+	const uint64_t known = CN_UPGRADE_HIGHEST | CN_UPGRADE_IDENTITIES | CN_UPGRADE_BEGINS;
+
+	return plan->from <= plan->to && (plan->flags & ~known) == 0;
+}
+
 static bool valid_sender(const struct cn_durable_header *h)
 {
 	return (h->id != 0 && h->incarnation != 0) || h->kind == CN_DURABLE_REQUEST ||
@@ -166,8 +173,10 @@ static bool valid_body(const struct cn_durable_msg *m)
 	case CN_DURABLE_PROPOSE:
 	case CN_DURABLE_PROPOSE_DIRECT:
 	case CN_DURABLE_PROPOSE_SERVICE:
-	case CN_DURABLE_PROPOSE_UPGRADE:
 		return m->len == 0 && valid_number(m->propose.epoch);
+	case CN_DURABLE_PROPOSE_UPGRADE:
+		return m->len == 0 && valid_number(m->propose.epoch) &&
+		       valid_plan(&m->propose.upgrade);
 	case CN_DURABLE_ANSWER:
 		return (m->len == 0 || m->len == sizeof(struct cn_version_range)) &&
 		       valid_answer(&m->answer);

@@ -181,6 +181,26 @@ def without_versions(args):
             all_differ(g)
 
 
+def halts_behind_a_snapshot(args):
+    """As a script would, it asks right behind the start. Only the load can show the new rules."""
+    with Chain(args, hosts=2, rate=0, client={"pause_ms": 30}) as g:
+        g.start()
+        g.start_clients()
+        g.whole()
+        g.admin(1, "snapshot", TIMEOUT, "ledger")
+        g.kill(1)
+        g.call(count=1)
+        g.start(1, rules=1)
+        answer = ""
+
+        def halts():
+            nonlocal answer
+            answer = g.coronet(2, "ok-to-stop", "2")
+            expect(answer.returncode != 0, f"the upgrade goes on: {answer}")
+            return "differ from the majority's" in answer.stdout
+        vsrun.wait_for(halts, PATIENCE, lambda: f"replica 1 is not named: {answer}")
+
+
 def own_state(args):
     """A created group's log lacks index 1, and its snapshots have no sessions."""
     with Chain(args, rate=0, options={"own": 1, **OLD}) as g:
@@ -211,7 +231,9 @@ def on_dpdk(args):
 def main():
     args = vsrun.arguments(__doc__)
     parts = [("with versions", with_versions), ("without versions", without_versions)]
-    vsrun.parts(args, parts + [("own state", own_state), ("dpdk", on_dpdk)] * args.full)
+    full = [("behind a snapshot", halts_behind_a_snapshot), ("own state", own_state),
+            ("dpdk", on_dpdk)]
+    vsrun.parts(args, parts + full * args.full)
 
 
 if __name__ == "__main__":

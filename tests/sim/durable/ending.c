@@ -16,6 +16,15 @@ bool ending_is_live(const struct slot *s)
 /** How the live replicas stand to the set of the latest log that counts. */
 enum standing { TOO_FEW, TOO_MANY_MARKED, ENOUGH };
 
+/**
+ * The first version is the highest that all founders have, so it takes each founder's range. Only a
+ * current state proves that the history has none: the majority has elected, committed and applied.
+ */
+static bool awaits_first_version(const struct cn_durable *d)
+{
+	return cn_durable_has_opening(d) && d->apply.last_write == 0 && d->config.min_version != 0;
+}
+
 static enum standing standing(void)
 {
 	const struct cn_durable *best = NULL;
@@ -51,9 +60,7 @@ static enum standing standing(void)
 		n_live += live >> (voters->ids[i] - 1) & 1;
 		n_sound += sound >> (voters->ids[i] - 1) & 1;
 	}
-	/* A group gets its first version only from all its founders. */
-	if (2 * n_live <= voters->n || (n_live < voters->n && best->apply.last_write == 0 &&
-					       best->config.min_version != 0)) {
+	if (2 * n_live <= voters->n || (n_live < voters->n && awaits_first_version(best))) {
 		return TOO_FEW;
 	}
 	return 2 * n_sound >= voters->n + (voters->flags & CN_VOTERS_CHANGING) ? ENOUGH

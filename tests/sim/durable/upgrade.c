@@ -215,11 +215,25 @@ static void finish_upgrade(void)
 
 /* New rules without a version. */
 
+static uint64_t last_write(void)
+{
+	return run.history.n != 0 ? run.history.at[run.history.n - 1].after.index : 0;
+}
+
+/**
+ * A peer's snapshot with the last write leaves the new rules no write to apply. Their replies then
+ * exist nowhere, and no comparison could find them.
+ */
+static bool has_fetched_all(const struct slot *s)
+{
+	return s->d != NULL && s->d->counters.snapshots_fetched != 0 && s->d->spans.run != 0 &&
+	       s->d->spans.from >= last_write();
+}
+
 /** @return whether all replicas vote, and each will have applied the last write in its run */
 static bool replay_can_be_compared(const struct slot *odd)
 {
-	const uint64_t index =
-		run.history.n != 0 ? run.history.at[run.history.n - 1].after.index : 0;
+	const uint64_t index = last_write();
 
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		if (s->d == NULL || s->d->history.voters.n != run.n_slots ||
@@ -248,14 +262,11 @@ static void forget_the_version(void)
 	since = run.sim->now;
 	for (uint32_t i = 0; i < 16 * COMPARE_TOKENS && ending_n_incidents() <= n_incidents; i++) {
 		cn_sim_until(run.sim, run.sim->now + run.sim->opt.token / 16);
-		if (odd->d != NULL && odd->d->counters.snapshots_fetched != 0) {
-			break; /* the peers have trimmed their logs, so there is no replay */
-		}
-		EXPECT((run.n_slots > 4 && !odd->report.is_copy) || odd->reported_at < since ||
+		EXPECT(odd->reported_at < since || has_fetched_all(odd) ||
 				!reports_allow_stop(next, since),
 			"V11", "the upgrade may go on behind replica %u", odd->node->id);
 	}
-	if (ending_n_incidents() == n_incidents && odd->d->counters.snapshots_fetched == 0) {
+	if (ending_n_incidents() == n_incidents && !has_fetched_all(odd)) {
 		EXPECT(odd->report.warning == CN_WARNING_DIFFERS && reports_allow_stop(odd, since),
 			"V11", "replica %u is not named, or may not be stopped", odd->node->id);
 		run.marks[MARK_HALTED]++;

@@ -94,6 +94,43 @@ static void one_loads__no_copy_to_spare_and_only_it_may_stop(void **state)
 	assert_int_equal(may_stop(), CN_STOP_NO);
 }
 
+static void set_verdict(uint32_t idx, enum cn_replies_verdict verdict, bool is_copy)
+{
+	struct cn_status_span *span = &s.sections.of[idx];
+
+	span->at = s.sections.len;
+	span->len = (uint32_t)cn_report_sections_encode(
+		&(struct cn_report_sections){.logic.verdict = verdict},
+		s.sections.bytes + span->at);
+	s.sections.len += span->len;
+	replica[idx].is_copy = is_copy;
+	replica[idx].state = is_copy ? CN_REPLICA_REPORT_READY : CN_REPLICA_REPORT_LOADING;
+}
+
+static void service_of_five__waits_for_a_voter_whose_rules_may_differ(void **state)
+{
+	(void)state;
+	s.replicas.n = s.replicas.n_voters = 5;
+	for (uint32_t i = 0; i < 5; i++) {
+		replica[i] = replica[0];
+		replica[i].node = replica[i].id = s.replicas.voter[i] = i + 1;
+		replica[i].replicas = 5;
+		set_verdict(i, CN_REPLIES_AGREE, true);
+	}
+	assert_int_equal(may_stop(), CN_STOP_YES);
+	set_verdict(4, CN_REPLIES_DIFFER, false);
+	assert_int_equal(may_stop(), CN_STOP_NO);
+	set_verdict(4, CN_REPLIES_PENDING, false);
+	assert_int_equal(may_stop(), CN_STOP_NO);
+	replica[4].id = 9;
+	assert_int_equal(may_stop(), CN_STOP_YES);
+	/* The one that loads may itself be stopped. */
+	replica[4].id = 5;
+	set_verdict(4, CN_REPLIES_AGREE, true);
+	set_verdict(0, CN_REPLIES_PENDING, false);
+	assert_int_equal(may_stop(), CN_STOP_YES);
+}
+
 static void one_is_missing__no_copy_to_spare(void **state)
 {
 	(void)state;
@@ -220,6 +257,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(all_ready__no_finding_and_yes),
 		TEST(one_loads__no_copy_to_spare_and_only_it_may_stop),
+		TEST(service_of_five__waits_for_a_voter_whose_rules_may_differ),
 		TEST(one_is_missing__no_copy_to_spare),
 		TEST(reports_are_stale__no_copies),
 		TEST(report_predates_the_question_or_the_ring__no),

@@ -61,9 +61,9 @@ struct cn_bed_replica {
 
 	uint64_t n_applied, frozen, n_done, n_unknown;
 	uint64_t time_ns; /**< of the last write that it has applied */
-	uint64_t odd_reply,
-		odd_timer; /**< its rules add these to a reply's length and a timer's tag */
-	uint32_t version;  /**< likewise */
+	uint32_t version; /**< likewise */
+	/** Its rules add these to a reply's length and a timer's tag. */
+	uint64_t odd_reply, odd_timer;
 	uint32_t n_restores, n_snapshots;
 	uint32_t n_copies; /**< a snapshot repeats the state so often */
 	uint32_t n_chunks_sent;

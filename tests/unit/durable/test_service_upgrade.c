@@ -169,6 +169,23 @@ static void late_founder_raises_nothing(void **state)
 	assert_writes_have(1);
 }
 
+static void malformed_plan_is_refused(void **state)
+{
+	static const struct cn_upgrade_plan plans[] = {{.from = 2, .to = 1}, {.flags = 8}};
+	struct cn_durable_msg m = {0};
+
+	(void)state;
+	begin_upgradable();
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(plans); i++) {
+		m.header = cn_durable_header(a->d, CN_DURABLE_PROPOSE_UPGRADE);
+		m.propose.epoch = a->d->election.highest + 1;
+		m.propose.upgrade = plans[i];
+		cn_bed_inject(&m, cn_durable_wire_head_len(m.header.kind));
+		cn_bed_serve(MOMENT);
+		assert_int_equal(b->d->n_refused, i + 1);
+	}
+}
+
 /* Upgrades. */
 
 static void old_writes_keep_their_version(void **state)
@@ -392,6 +409,20 @@ static void add_waits_for_the_check_of_the_range(void **state)
 	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_CATCHING_UP);
 }
 
+/** Only a range without version 0 can be wrong for such a group. */
+static void add_does_not_wait_in_a_group_without_versions(void **state)
+{
+	(void)state;
+	open_with(0, 0);
+	start_all();
+	write_some(a, 100, 4000);
+	d->rejects_always = true;
+	restart(d, 1, 2);
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_CATCHING_UP);
+	restart(d, 0, 0);
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_DONE);
+}
+
 static void recovery_keeps_the_version(void **state)
 {
 	(void)state;
@@ -503,6 +534,53 @@ static void all_differ_and_nobody_is_named(void **state)
 	}
 }
 
+/** B's last report says that B agrees with C. Only C has since found that they differ. */
+static void outdated_agreement_makes_no_majority(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(a, AGREE);
+	b->odd_reply = 1;
+	c->odd_reply = 2;
+	a->report_at = b->report_at = c->report_at = CN_NEVER;
+	assert_works(x);
+	b->report_at = 0;
+	c->defers = a->defers = true;
+	cn_bed_serve(CN_MS(5));
+	cn_bed_stop(b);
+	c->defers = a->defers = false;
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(a, UNDECIDED);
+	assert_verdict(c, UNDECIDED);
+}
+
+static void difference_waits_for_the_voter_that_would_decide(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	cn_bed_stop(b);
+	c->odd_reply = 1;
+	restart(c, 0, 0);
+	assert_verdict(c, PENDING);
+	cn_bed_serve(CN_SEC(6));
+	assert_verdict(c, UNDECIDED);
+}
+
+static void loading_replica_is_pending(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	assert_int_equal(ask_for(CN_DURABLE_SNAPSHOT, 0).outcome, CN_UPGRADE_DONE);
+	c->rejects_always = true;
+	restart(c, 0, 0);
+	cn_bed_serve(CN_SEC(6));
+	assert_verdict(c, PENDING);
+}
+
 static void replica_without_a_replay_is_compared_later(void **state)
 {
 	(void)state;
@@ -514,6 +592,20 @@ static void replica_without_a_replay_is_compared_later(void **state)
 	assert_verdict(c, UNCOMPARED);
 	assert_works(x);
 	cn_bed_serve(CN_SEC(2));
+	assert_verdict(c, DIFFER);
+}
+
+/** Under load, the first request comes just behind the comparison of an empty replay. */
+static void first_reply_behind_a_snapshot_is_compared_at_once(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	assert_int_equal(ask_for(CN_DURABLE_SNAPSHOT, 0).outcome, CN_UPGRADE_DONE);
+	c->odd_reply = 1;
+	restart(c, 0, 0);
+	a->report_at = b->report_at = c->report_at = CN_NEVER;
+	assert_works(x);
 	assert_verdict(c, DIFFER);
 }
 
@@ -620,6 +712,7 @@ int main(int argc, char **argv)
 		PLAY(created_group_has_its_founders_version),
 		PLAY(group_without_versions_keeps_the_old_formats),
 		PLAY(late_founder_raises_nothing),
+		PLAY(malformed_plan_is_refused),
 		PLAY(old_writes_keep_their_version),
 		PLAY(upgrade_needs_every_voters_range),
 		PLAY(upgrade_waits_for_an_absent_voter),
@@ -635,12 +728,17 @@ int main(int argc, char **argv)
 		PLAY(older_backup_passes_through_both_versions),
 		PLAY(empty_replica_needs_no_old_rules),
 		PLAY(add_waits_for_the_check_of_the_range),
+		PLAY(add_does_not_wait_in_a_group_without_versions),
 		PLAY(recovery_keeps_the_version),
 		PLAY(own_state_keeps_the_version),
 		PLAY(odd_replica_is_named_until_it_is_put_back),
 		PLAY(difference_in_a_long_replay_is_found),
 		PLAY(all_differ_and_nobody_is_named),
+		PLAY(outdated_agreement_makes_no_majority),
+		PLAY(difference_waits_for_the_voter_that_would_decide),
+		PLAY(loading_replica_is_pending),
 		PLAY(replica_without_a_replay_is_compared_later),
+		PLAY(first_reply_behind_a_snapshot_is_compared_at_once),
 		PLAY(new_process_waits_for_the_hashes_only_so_long),
 		PLAY(identities_wait_for_all_voters),
 		PLAY(session_keeps_its_identity),

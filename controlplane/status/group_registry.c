@@ -78,8 +78,7 @@ static void written(void *arg, int rc)
 		registry->has_logged_no_space = true;
 		cn_log(CN_LOG_CPG, LOG_WARNING,
 			"The absence of a durable group would go unnoticed: the shared keys have "
-			"no "
-			"room for its record. Delete unused shared keys.");
+			"no room for its record. Delete unused shared keys.");
 	}
 }
 
@@ -149,8 +148,8 @@ static void record_groups(struct cn_group_registry *registry, struct cn_map *key
 		now = make_record(g.name, g.voters, g.replicas);
 		if (read_record(keys, cn_group_key(g.name).text, &old)) {
 			if (!is_current(s, &old)) {
-				(void)write_record(
-					registry, keys, &now); /* or with the next status */
+				/* If this fails, the next status tries again. */
+				(void)write_record(registry, keys, &now);
 			}
 		} else if (n_records < CN_STATUS_ABSENT_CAP) {
 			n_records += write_record(registry, keys, &now);
@@ -206,8 +205,7 @@ static void watch(struct cn_group_watch *w, const struct record *r, struct cn_st
 	const bool runs = is_listed(s, r->name);
 	const bool was_absent = w->is_absent;
 
-	/* A daemon that starts or joins has the record at once, but a replica only by its report.
-	 */
+	/* A daemon that starts or joins has the record before any replica's report. */
 	if (runs) {
 		w->trusted_from = 0;
 	} else if (w->trusted_from == CN_NEVER && s->state == CN_STATE_OPERATIONAL) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The JSON documents of `coronet serve`. docs/monitoring.md lists their keys; a released key keeps
- * its name and its type. Pure.
+ * The JSON documents of `coronet serve`. docs/reference/monitoring.md lists their keys; a released
+ * key keeps its name and its type. Pure.
  */
 #ifndef CN_DOCUMENTS_H
 #define CN_DOCUMENTS_H

@@ -15,7 +15,7 @@
  * With a `directory` a replica is durable: a write that done() has reported with CS_OK is on the
  * disks of a majority, and survives any crashes, power failures and partitions, and the loss of a
  * minority's disks. Without one, it survives as long as a running replica holds it in memory, and
- * writes also need the ring's quorum. docs/replicas.md says exactly what survives what.
+ * writes also need the ring's quorum. docs/reference/replicas.md says what survives what.
  * Durable replicas apply only their own writes: a message of a plain member of the group is counted
  * in `refused` and dropped, even if its sender sees it `confirmed`.
  *
@@ -45,7 +45,7 @@ extern "C" {
  *   CS_ERR_EXIST: it is a replica already; CS_ERR_BAD_OPERATION: it has polled an event, or
  *   has a claim open; CS_ERR_NO_MEMORY; CS_ERR_BUSY: the directory or the port is in use;
  *   CS_ERR_ACCESS: one of them, or a file for `listen`, cannot be used; CS_ERR_NOT_SUPPORTED: the
- * daemon is too old. See coronet_replica_explain()
+ *   daemon is too old. See coronet_replica_explain()
  */
 cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica_config *config);
 

@@ -101,8 +101,7 @@ void cn_meter_end_slice(struct cn_durable *d, cn_ns now)
 	if (d->pace.n_calls != 0) {
 		cn_meter_lap(d, now);
 		m->n_lapped = 0;
-		/* Until it is first ready, a replica applies what was committed before its start.
-		 */
+		/* Until it is first ready, a replica only replays earlier commits. */
 		m->activity.commits += d->window.epoch != 0 ? d->pace.n_calls : 0;
 	}
 	if (m->n_timed != d->window.n_done) {

@@ -55,8 +55,7 @@ void cn_server_on_attach(
 	const struct cn_service_attach *a = (const void *)(op + 1);
 
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->attaching, attaching) {
-		/* Any follower can read a client's numbers in the log, and so they prove nothing.
-		 */
+		/* Any follower can read a client's numbers in the log, so they prove nothing. */
 		if (c->client != a->client || c->attempt != a->attempt ||
 			(memcmp(&c->identity, cn_service_identity_of(entry), sizeof c->identity) !=
 					0 &&

@@ -53,8 +53,8 @@ _Static_assert(sizeof(struct cn_service_attach) == 96, "layout on disk and wire"
 
 /** Who a session is: the name in its client's certificate. */
 struct cn_service_identity {
-	char name[CN_SESSION_IDENTITY_MAX]; /**< padded with NULs, and may have none; empty: nobody
-					     */
+	/** Padded with NULs, and may have none. Empty: nobody. */
+	char name[CN_SESSION_IDENTITY_MAX];
 };
 
 /** The data of an ATTACH with an identity. The server adds that; no client can send it. */

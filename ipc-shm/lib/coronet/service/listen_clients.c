@@ -77,8 +77,7 @@ static void explain(const struct cn_tls *t, enum cn_service_goodbye why, char *r
 	} else if (why == CN_GOODBYE_SERVER_CERTIFICATE) {
 		(void)snprintf(ret, cap,
 			"its certificate would pass as the replica's for %s; leave out that host, "
-			"or "
-			"serverAuth",
+			"or serverAuth",
 			t->peer.replica_host);
 	} else {
 		(void)snprintf(ret, cap, "%s",

@@ -12,7 +12,7 @@
 %global __requires_exclude (lib(cfg|cmap|coronet.*|corosync_common|cpg|quorum|sam|votequorum)[.)])
 
 Name:           coronet
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Cluster engine that is compatible with Corosync
 License:        BSD-3-Clause

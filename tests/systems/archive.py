@@ -14,8 +14,8 @@ import containers
 import vsrun
 
 TREE = os.path.dirname(os.path.dirname(containers.HERE))
-PREVIOUS_VERSION = "0.2.0"
-PREVIOUS_COMMIT = "021c5866578299f77c453cb1704e8bd25ed6a9e3"
+PREVIOUS_VERSION = "0.4.0"
+PREVIOUS_COMMIT = "0c802306a00c4f5e19a7233e953b765192b6515b"
 STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
 PREFIX = "/opt/coronet"
 APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"
@@ -71,7 +71,8 @@ class Archive:
         os.makedirs(home, exist_ok=True)
         self.base, self.builder = (containers.Root(f"{home}/{n}") for n in ("base", "build"))
         self.packages = f"{home}/packages:/srv/packages"
-        self.binds = [self.packages, f"{home}/previous:/srv/previous", f"{home}/prefix:{PREFIX}"]
+        self.previous = f"{home}/release-{PREVIOUS_VERSION}"
+        self.binds = [self.packages, f"{self.previous}:/srv/previous", f"{home}/prefix:{PREFIX}"]
 
     def _empty(self, name):
         path = f"{self.home}/{name}"
@@ -94,10 +95,10 @@ class Archive:
             containers.call([f"{containers.HERE}/debian_root.sh", self.release, self.base.path])
         if not os.path.isdir(self.builder.path):
             containers.call(["cp", "-a", self.base.path, self.builder.path])
-        if not os.path.isdir(f"{self.home}/previous"):
+        if not os.path.isdir(self.previous):
             partial = self._empty("previous.partial")
             self._package(PREVIOUS_COMMIT, scratch, partial, "noopt noautodbgsym")
-            os.rename(partial, f"{self.home}/previous")
+            os.rename(partial, self.previous)
 
     def build(self, scratch):
         """Fills the three folders. A warning of the compiler or of lintian is a failure."""

@@ -256,7 +256,8 @@ static void deliver_one(const struct cn_bed_message *m)
 	}
 	if (cn_durable_reply_decode(m->data, m->len, &reply)) {
 		bed.reply = reply;
-	} else if (cn_upgrade_reply_decode(m->data, m->len, &upgrade_reply)) {
+	} else if (m->sender.node - 1 < CN_BED_REPLICAS &&
+		   cn_upgrade_reply_decode(m->data, m->len, &upgrade_reply)) {
 		bed.upgrade_replies[m->sender.node - 1] = upgrade_reply;
 	}
 	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {

@@ -9,7 +9,6 @@ each with its own daemon, runtime directory and clients.
 import argparse
 import contextlib
 import glob
-import json
 import hashlib
 import json
 import os
@@ -229,13 +228,10 @@ def demonstrate(nodes, conf):
 
 def tidy_up(nodes: list[Node], conf: str) -> None:
     """Retires a demonstration's groups, whose replicas have ended, and restarts killed nodes."""
-    def coronet(*words: str) -> bytes:
-        return subprocess.run([os.path.join(nodes[1].build, "apps/coronet/coronet"), *words],
-                              env=nodes[1].env, capture_output=True, check=False).stdout
-
-    listed = json.loads(coronet("groups", "--json"))
-    for group in listed["replica_groups"] + listed["absent_groups"]:
-        coronet("replica", "retire", group["group"])
+    # By name: a daemon that has just restarted does not list an absent group yet.
+    for group in ("order_book", "disk"):
+        subprocess.run([os.path.join(nodes[1].build, "apps/coronet/coronet"), "replica", "retire",
+                        group], env=nodes[1].env, capture_output=True, check=False)
     for node in nodes:
         if node.daemon.poll() is not None:
             node.start(conf)

@@ -75,7 +75,7 @@ static void handle(struct listing *l, const struct coronet_event *e)
 	}
 }
 
-/** Gets the page that begins at this session. @return false, after a message */
+/** Gets the page of sessions from the id `first` on. @return false, after a message */
 static bool fetch(struct listing *l, uint64_t first, bool ends)
 {
 	const char *name = l->args->target;

@@ -10,12 +10,11 @@ import shutil
 import subprocess
 
 import harness  # noqa: F401
-import netns
 import pki
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
 from checks import expect, expect_equal
-from test_direct import hugepage_settings
+from test_direct import dpdk_on_hugepages
 
 
 class CertifiedChain(Chain):
@@ -147,10 +146,7 @@ def java(args):
 
 
 def on_dpdk(args):
-    """The frames and the clients' queues are on hugepages."""
-    kind = netns.CoronetDpdk.of_build(args.build)
-    kind.dpdk["hugepages"] = "yes"
-    return rotation(args, kind=kind, **hugepage_settings())
+    return rotation(args, **dpdk_on_hugepages(args))
 
 
 def main():

@@ -66,6 +66,13 @@ def hugepage_settings():
     return {"extra": "ipc {\n\thugepages: yes\n}\n"}
 
 
+def dpdk_on_hugepages(args):
+    """Settings for a cluster on DPDK, whose frames and clients' queues are on hugepages."""
+    kind = netns.CoronetDpdk.of_build(args.build)
+    kind.dpdk["hugepages"] = "yes"
+    return {"kind": kind, **hugepage_settings()}
+
+
 def ring_stands_still(args):
     """A node freezes, and a member's submit queue fills. Then the ring is lost, and membership
     waits for the frozen node."""

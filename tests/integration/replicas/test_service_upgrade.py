@@ -10,12 +10,11 @@ import json
 import subprocess
 
 import harness
-import netns
 import served
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
 from checks import expect, expect_equal
-from test_direct import hugepage_settings
+from test_direct import dpdk_on_hugepages
 from test_mirror import Command, replay
 
 OLD, BOTH, NEW = ({"min_version": a, "max_version": b} for a, b in ((1, 1), (1, 2), (2, 2)))
@@ -223,9 +222,7 @@ def own_state(args):
 
 
 def on_dpdk(args):
-    kind = netns.CoronetDpdk.of_build(args.build)
-    kind.dpdk["hugepages"] = "yes"
-    return with_versions(args, kind=kind, **hugepage_settings())
+    return with_versions(args, **dpdk_on_hugepages(args))
 
 
 def main():

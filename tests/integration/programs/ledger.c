@@ -11,8 +11,8 @@
  * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
  * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); digest
  * (`fails`, or `none` for the settings' size of release 0.3.0); and conf and engines, for an
- * embedded node. The commands are those of console.h, and `dump FILE`. With listen and key it
- * serves clients, and ignores their requests.
+ * embedded node. The commands are those of console.h, `dump FILE`, and `restores` (how many
+ * snapshots it has loaded). With listen and key it serves clients, and ignores their requests.
  */
 #include "apps/examples/console.h"
 #include "rings/base/hash.h"
@@ -50,7 +50,7 @@ static size_t longest;
 
 static uint64_t ids[WRITES_MAX];
 static uint64_t n_ids, last_time_ns;
-static uint64_t n_frozen, n_read;
+static uint64_t n_frozen, n_read, n_restores;
 static bool restoring;
 
 static uint64_t n_written, n_done;
@@ -240,6 +240,7 @@ static void restore_end(void *context)
 
 	(void)context;
 	restoring = false;
+	n_restores++;
 	require(coronet_replica_status(group, &status) == CS_OK &&
 			(!durable || status.index >= n_ids),
 		"the index of a snapshot");
@@ -259,6 +260,10 @@ static cs_error_t command(const char *line, uint64_t *number)
 	FILE *f = strncmp(line, "dump ", 5) == 0 ? fopen(line + 5, "we") : NULL;
 
 	*number = 0;
+	if (strcmp(line, "restores") == 0) {
+		printf("%" PRIu64 "\n", n_restores);
+		return CS_OK;
+	}
 	if (f == NULL) {
 		return CS_ERR_NOT_SUPPORTED;
 	}

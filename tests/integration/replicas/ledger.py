@@ -323,26 +323,38 @@ class Ledgers:
         console.wait(f"waiting for reason {reason}", has_reason)
         return sentences[-1]
 
+    def ask_when_ready(self, node, command):
+        """The answer to one of ledger.c's own commands, which a replica refuses in an election."""
+        answers = []
+
+        def accepted():
+            answers.append(self.running[node].ask(command))
+            return not answers[-1].startswith("error")
+        vsrun.wait_for(accepted, 60, lambda: f"node {node} answers {command!r} with {answers[-1]}")
+        return answers[-1]
+
     def verdict(self, least=50):
         """Stops the load. Failed unless the replicas that run are equal, and have every write that
         any process has acknowledged."""
         consoles = list(self.running.values())
         path = os.path.join(self.cluster.dir, "history")
         final_states(consoles, f"dump {path}")
+        # Writes may still be in flight. The witness is read before the histories, so that it names
+        # no write that was applied after them.
+        applied = max(int(console.status()["index"]) for console in consoles)
+        with open(self.witness, "rb") as f:
+            last = struct.unpack("=Q", f.read(8))[0]
+            f.seek(0)
+            witness = f.read(16 + 16 * (max(last, applied) + 4096))
         histories = []
-        for console in consoles:
-            console.ask(f"dump {path}")
+        for node in self.running:
+            self.ask_when_ready(node, f"dump {path}")
             with open(path, "rb") as f:
                 histories.append(array.array("Q", f.read()))
         history = min(histories, key=len)
         if any(other[:len(history)] != history for other in histories):
             raise vsrun.Failed("the replicas' histories differ")
-        history = max(histories, key=len)
-        with open(self.witness, "rb") as f:
-            last = struct.unpack("=Q", f.read(8))[0]
-            f.seek(0)
-            witness = f.read(16 + 16 * (max(last, len(history)) + 4096))
-        acknowledged, reads = check(history, witness)
+        acknowledged, reads = check(max(histories, key=len), witness)
         if acknowledged < least or (self.durable and reads == 0):
             raise vsrun.Failed(f"too little went through: {acknowledged} writes, {reads} reads")
         if violations := [n for n in self.nodes if "VIOLATION" in self.errors(n)]:

@@ -207,11 +207,8 @@ def creator_loses_its_state(args):
         os.unlink(os.path.join(g.disk(1), "own"))
         g.start(1)
         g.whole()
-        verdict = g.verdict()
-        g.kill(1)
-        expect("kept by the program" not in g.admin(1, "verify", g.directory(1)),
-               "the creator has fetched no snapshot")
-        return verdict
+        expect(g.ask_when_ready(1, "restores") != "0", "the creator has fetched no snapshot")
+        return g.verdict()
 
 
 def recover_twice(args):

@@ -14,16 +14,24 @@ static const struct {
 	enum cn_status_error kind;
 	const char *name; /**< in the data plane's page, or of `srp.` with membership's `memb.` */
 	size_t ipc;       /**< of a name with `ipc.`: offset in the clients' counters */
-	const char *text;
+	struct {
+		const char *one, *many;
+	} text; /**< follows the count */
 	enum cn_status_sender sender;
 } rows[] = {
-#define PACKETS(name, text)                                                                  \
-	{                                                                                    \
-		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text, CN_STATUS_SENDER_UNKNOWN \
+#define TEXT(one, many, rest)       \
+	{                           \
+		one rest, many rest \
 	}
-#define REFUSED(name, sender, text)                                                           \
-	{                                                                                     \
-		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text, CN_STATUS_SENDER_##sender \
+#define PACKETS(name, text)                                                            \
+	{                                                                              \
+		CN_STATUS_ERROR_DROPPED, name, 0, TEXT("packet: ", "packets: ", text), \
+			CN_STATUS_SENDER_UNKNOWN                                       \
+	}
+#define REFUSED(name, sender, text)                                                    \
+	{                                                                              \
+		CN_STATUS_ERROR_DROPPED, name, 0, TEXT("packet: ", "packets: ", text), \
+			CN_STATUS_SENDER_##sender                                      \
 	}
 #define CLIENTS(field, text)                                                                  \
 	{                                                                                     \
@@ -53,25 +61,38 @@ static const struct {
 	PACKETS("core.to_control_dropped", "the control thread's queue was full"),
 	PACKETS("transport.tx_errors", "the send call failed"),
 	{CN_STATUS_ERROR_LATE, "srp.token_late", 0,
-		"tokens came later than totem.token_warning allows", CN_STATUS_SENDER_UNKNOWN},
+		TEXT("token", "tokens", " came later than totem.token_warning allows"),
+		CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_PAUSED, "core.pauses", 0,
-		"times this node was not scheduled for a token timeout", CN_STATUS_SENDER_UNKNOWN},
+		TEXT("time", "times", " this node was not scheduled for a token timeout"),
+		CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_BROKEN, "memb.operational_token_lost", 0,
-		"rings ended because the token was lost, or a member failed",
+		TEXT("ring", "rings", " ended because the token was lost, or a member failed"),
 		CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_MISSED, "srp.msg_missed", 0,
-		"messages that began before this node joined a ring with Corosync were not "
-		"delivered here. Restart the clients that rely on every message",
+		TEXT("message that began before this node joined a ring with Corosync was",
+			"messages that began before this node joined a ring with Corosync were",
+			" not delivered here. Restart the clients that rely on every message"),
 		CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_MISSED, "srp.frames_missed", 0,
-		"frames of a node that left were not delivered here: Corosync had freed them too "
-		"early. Restart the clients that rely on every message",
+		TEXT("frame of a node that left was not delivered here: Corosync had freed it",
+			"frames of a node that left were not delivered here: Corosync had freed "
+			"them",
+			" too early. Restart the clients that rely on every message"),
 		CN_STATUS_SENDER_UNKNOWN},
-	CLIENTS(cut_slow, "clients were disconnected: they read too slowly"),
-	CLIENTS(cut_backlog, "clients were disconnected: their backlog reached ipc.client_backlog"),
-	CLIENTS(cut_memory, "clients were disconnected: out of memory for their backlog"),
-	CLIENTS(cut_protocol, "clients were disconnected: they violated the IPC protocol"),
-	CLIENTS(slowed, "times clients close to ipc.client_backlog throttled the ring"),
+	CLIENTS(cut_slow, TEXT("client was disconnected: it", "clients were disconnected: they",
+				  " read too slowly")),
+	CLIENTS(cut_backlog,
+		TEXT("client was disconnected: its", "clients were disconnected: their",
+			" backlog reached ipc.client_backlog")),
+	CLIENTS(cut_memory,
+		TEXT("client was disconnected: out of memory for its",
+			"clients were disconnected: out of memory for their", " backlog")),
+	CLIENTS(cut_protocol, TEXT("client was disconnected: it", "clients were disconnected: they",
+				      " violated the IPC protocol")),
+	CLIENTS(slowed,
+		TEXT("time", "times", " clients close to ipc.client_backlog throttled the ring")),
+#undef TEXT
 #undef PACKETS
 #undef REFUSED
 #undef CLIENTS
@@ -116,12 +137,14 @@ void cn_recent_collect(const struct cn_recent *r, struct cn_status *s)
 {
 	for (size_t i = 0; i < N_ROWS; i++) {
 		if (r->now[i] > r->before[i]) {
-			s->recent[s->n_recent++] =
-				(struct cn_status_recent){.count = r->now[i] - r->before[i],
-					.kind = rows[i].kind,
-					.sender = rows[i].sender,
-					.counter = cn_status_add_str(s, rows[i].name),
-					.description = cn_status_add_str(s, rows[i].text)};
+			uint64_t count = r->now[i] - r->before[i];
+			const char *text = count == 1 ? rows[i].text.one : rows[i].text.many;
+
+			s->recent[s->n_recent++] = (struct cn_status_recent){.count = count,
+				.kind = rows[i].kind,
+				.sender = rows[i].sender,
+				.counter = cn_status_add_str(s, rows[i].name),
+				.description = cn_status_add_str(s, text)};
 		}
 	}
 }

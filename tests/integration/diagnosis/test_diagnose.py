@@ -103,7 +103,7 @@ def endings(args, transport):
             raise vsrun.Failed(f"a clean leave is taken for a failure: {run.cluster.log_text(1)}")
         run.cluster.kill(2)
         finds(run, 1, "missing", "Node 2 .* crashed or was killed", "Node 3 .* was stopped")
-        finds(run, 1, "broken", " 1 rings ended")
+        finds(run, 1, "broken", " 1 ring ended")
         for line in ("token lost", "A processor failed, forming new configuration",
                      "Failed to receive the leave message. failed: 2\n", "Node 2 left .* killed"):
             run.cluster.wait_log(1, line)

@@ -87,14 +87,14 @@ static void recent__both_pages_and_clients__summed(void **state)
 	memb.stat[0].value = 3;
 	ipc.cut_backlog = 1;
 	assert_string_equal(at(1), "srp.rx_drop_type: dropped 5 packets: of an unknown type\n"
-				   "ipc.cut_backlog: clients 1 clients were disconnected: their "
+				   "ipc.cut_backlog: clients 1 client was disconnected: its "
 				   "backlog reached ipc.client_backlog\n");
 }
 
 static void recent__time_passes__forgotten_after_one_to_two_windows(void **state)
 {
 	const char *line =
-		"core.pauses: paused 1 times this node was not scheduled for a token timeout\n";
+		"core.pauses: paused 1 time this node was not scheduled for a token timeout\n";
 
 	(void)state;
 	assert_string_equal(at(1), "");

@@ -4,6 +4,7 @@
 an address that leads to another group."""
 
 import contextlib
+import json
 import os
 import socket
 import subprocess
@@ -16,6 +17,8 @@ from chain import PATIENCE, PORT
 from checks import expect_equal
 from console import Console
 from test_mirror import Command
+
+NXDOMAIN = b"\x81\x83"  # the flags of such an answer
 
 
 def typed_lists(g):
@@ -39,12 +42,14 @@ def typed_lists(g):
 
 
 @contextlib.contextmanager
-def private_resolver(g, sources):
-    """Gives this script's own /etc/hosts. The name server is on its loopback, and never answers."""
+def private_resolver(g, sources, server=None):
+    """Gives this script's own /etc/hosts. The name server is on its loopback: the socket `server`,
+    or one that never answers."""
     files = {"hosts": "", "nsswitch.conf": f"hosts: {sources}\n", "host.conf": "multi on\n",
              "resolv.conf": "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n"}
     with contextlib.ExitStack() as stack:
-        stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", 53))
+        server = server or stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+        server.bind(("127.0.0.1", 53))
         for name, text in files.items():
             subprocess.run(["mount", "--bind", g.secret(name, text), f"/etc/{name}"], check=True)
             stack.callback(subprocess.run, ["umount", "--lazy", f"/etc/{name}"], check=True)
@@ -84,6 +89,22 @@ def silent_name_server(g):
         g.restart()
         for client in clients:
             client.works().close()
+
+
+def late_answer(g):
+    """The name server answers while the client is connected, and then the session ends."""
+    def look_up_has_ended():
+        with contextlib.suppress(BlockingIOError):
+            query, sender = server.recvfrom(512, socket.MSG_DONTWAIT)
+            server.sendto(query[:2] + NXDOMAIN + query[4:], sender)
+        return len(os.listdir(f"/proc/{client.process.pid}/task")) == 1
+
+    with socket.socket(type=socket.SOCK_DGRAM) as server, private_resolver(g, "dns", server):
+        client = g.connect(to=f"{g.addresses()},late:{PORT}").works()
+        vsrun.wait_for(look_up_has_ended, PATIENCE, "the look-up does not end")
+        sessions = json.loads(g.admin(1, "sessions", "--json", "ledger"))["sessions"]
+        g.admin(1, "end-session", "ledger", str(sessions[-1]["session"]))
+        client.says("CS_ERR_NOT_EXIST", "cannot be resolved: Name or service not known").close()
 
 
 def start_book(g):
@@ -142,5 +163,5 @@ def other_group(g):
 
 
 if __name__ == "__main__":
-    lone_service.main(__doc__, typed_lists, changing_names, silent_name_server, other_group,
-                      full=[second_connection])
+    lone_service.main(__doc__, typed_lists, changing_names, silent_name_server, late_answer,
+                      other_group, full=[second_connection])

@@ -219,12 +219,14 @@ void cn_address_list_explain(const struct cn_address_list *l, char *text, size_t
 	text[0] = '\0';
 	for (uint32_t i = 0; i < l->n_hosts && text[0] == '\0'; i++) {
 		const struct cn_address_host *h = &l->hosts[i];
+		/* Only the next attempt to connect collects a look-up that has ended. */
+		const int rc = h->rc == EAI_INPROGRESS ? cn_lookup_result(h->lookup) : h->rc;
 
-		if (h->found == NULL) {
+		if (h->found == NULL && rc != 0) {
 			(void)snprintf(text, len, "%s:%s cannot be resolved: %s.", h->address.host,
 				h->address.port,
-				h->rc == EAI_INPROGRESS ? "the name server has not answered"
-							: gai_strerror(h->rc));
+				rc == EAI_INPROGRESS ? "the name server has not answered"
+						     : gai_strerror(rc));
 		}
 	}
 }

@@ -76,15 +76,22 @@ struct cn_lookup *cn_lookup_start(const struct cn_service_address *address, bool
 	return l;
 }
 
-int cn_lookup_finish(struct cn_lookup *l, struct addrinfo **ret)
+int cn_lookup_result(const struct cn_lookup *l)
 {
-	int rc;
-
 	/* Pairs with the exchange in leave(). */
 	if (atomic_load_explicit(&l->state, memory_order_acquire) == RUNNING) {
 		return EAI_INPROGRESS;
 	}
-	rc = l->rc;
+	return l->rc;
+}
+
+int cn_lookup_finish(struct cn_lookup *l, struct addrinfo **ret)
+{
+	const int rc = cn_lookup_result(l);
+
+	if (rc == EAI_INPROGRESS) {
+		return rc;
+	}
 	if (rc == 0) {
 		*ret = l->found;
 	}

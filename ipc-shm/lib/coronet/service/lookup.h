@@ -14,10 +14,13 @@ struct cn_lookup;
  */
 struct cn_lookup *cn_lookup_start(const struct cn_service_address *address, bool may_wait);
 
+/** @return EAI_INPROGRESS; or else as getaddrinfo(). Never waits. @role owner */
+int cn_lookup_result(const struct cn_lookup *l);
+
 /**
  * Frees the look-up if it has ended. Never waits.
  *
- * @return EAI_INPROGRESS; or else as getaddrinfo()
+ * @return as cn_lookup_result()
  * @role owner
  */
 CN_MUST_CHECK int cn_lookup_finish(struct cn_lookup *l, struct addrinfo **ret);

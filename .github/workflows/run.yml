@@ -7,6 +7,7 @@ on:
       name: {type: string, required: true}
       command: {type: string, required: true}
       minutes: {type: number, required: true}
+      hugepages: {type: boolean, default: false}
 permissions:
   contents: read
 jobs:
@@ -31,8 +32,11 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the suite compat builds the releases
+      - name: Reserve hugepages
+        if: inputs.hugepages
+        run: echo 1024 >/proc/sys/vm/nr_hugepages
       - run: ${{ inputs.command }}
-      - if: failure()
+      - if: failure() || cancelled() # a job that runs out of time counts as cancelled
         uses: actions/upload-artifact@v6
         with:
           name: logs of ${{ inputs.name }}

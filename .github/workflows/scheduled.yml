@@ -37,3 +37,5 @@ jobs:
       name: ${{ matrix.suites }}
       command: tests/run --full $(printf -- '--suite %s ' ${{ matrix.suites }})
       minutes: 360
+      # The long forms of the suite replicas cannot run without them, which fails the job.
+      hugepages: ${{ contains(matrix.suites, 'replicas') }}

@@ -16,13 +16,15 @@ from console import final_states
 from ledger import Ledgers
 
 PORT, FIRST_HOST, PATIENCE = 7100, 11, 60
+# Where no host falls silent, only a stall could meet the token timeout, and end the ring.
+STEADY = {"token": 3000, "token_coefficient": 0}
 
 
 class Chain(Ledgers):
     """hosts: how many there are for clients. client: NAME=VALUE of chain_client.c for all."""
 
     def __init__(self, args, hosts=1, client=None, **settings):
-        super().__init__(args, **{"rate": 5, **settings})
+        super().__init__(args, **{"rate": 5, "totem": STEADY, **settings})
         self.program = f"{self.build}/tests/integration/chain_service"
         self.client_program = f"{self.build}/tests/integration/chain_client"
         self.dir = pathlib.Path(self.cluster.dir)

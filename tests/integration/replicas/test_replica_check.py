@@ -13,6 +13,7 @@ import ledger
 import nbd_disk
 import served
 import vsrun
+from chain import STEADY
 from checks import expect, expect_equal
 from console import Console
 from nbd_client import Client
@@ -43,6 +44,13 @@ def shown(args, g, value):
                  value)
 
 
+def objects(g):
+    """Amid an election ok-to-stop has other objections, or no answer. It must never agree."""
+    advice = g.coronet(1, "ok-to-stop", "2")
+    expect(advice.returncode != 0, str(advice))
+    return advice.returncode == 1 and "differed" in advice.stdout
+
+
 class OwnLedgers(ledger.Ledgers):
     """The directory that the manual moves holds both the replica's files and the program's."""
 
@@ -55,7 +63,7 @@ class OwnLedgers(ledger.Ledgers):
 
 
 def repair(args):
-    with OwnLedgers(args, rate=200) as g:
+    with OwnLedgers(args, rate=200, totem=STEADY) as g:
         g.start()
         g.working(writes=250)
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
@@ -66,8 +74,7 @@ def repair(args):
         g.whole()
         check(args, g.cluster, 1, "1: equal", "2: equal", "3: DIFFERS from the majority at index")
         shown(args, g, 1)
-        advice = g.coronet(1, "ok-to-stop", "2")
-        expect(advice.returncode == 1 and "differed" in advice.stdout, str(advice))
+        vsrun.wait_for(lambda: objects(g), 60, lambda: str(g.coronet(1, "ok-to-stop", "2")))
         g.cluster.wait_log(3, "on node 3 .* The state differed from the majority's")
         g.kill(3)
         g.start(3)
@@ -79,7 +86,7 @@ def repair(args):
 
 
 def omissions(args):
-    with ledger.Ledgers(args, rate=100) as g:
+    with ledger.Ledgers(args, rate=100, totem=STEADY) as g:
         check(args, g.cluster, 2, "is coronetd running")
         check(args, g.cluster, 2, "usage", timeout=0)
         g.start()
@@ -101,7 +108,7 @@ def omissions(args):
 
 
 def examples(args):
-    with ledger.Ledgers(args) as g:
+    with ledger.Ledgers(args, totem=STEADY) as g:
         g.cluster.start()
         g.cluster.wait_ring(list(g.nodes))
         for name, sizes, says in (("order_book", [], "are equal"),

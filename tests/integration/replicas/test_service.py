@@ -17,6 +17,7 @@ import netns
 import vsrun
 from chain import PATIENCE, Chain
 from checks import Failed, expect
+from ledger import TOTEM
 from test_direct import hugepage_settings
 from test_durable import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
 
@@ -77,7 +78,7 @@ def rounds(args, plan, more, **settings):
     """Runs the plan, and with --full further random faults, up to `more` rounds in all."""
     dice = random.Random(args.seed)
     total = max(len(plan), more * args.full)
-    with Chain(args, hosts=8, **settings) as g:
+    with Chain(args, hosts=8, totem=TOTEM, **settings) as g:
         g.client_options[g.hosts[0]]["timeout_ms"] = 500
         g.client_options[g.hosts[1]]["size"] = 32768  # so that the replicas take snapshots
         # A created group's log lacks index 1, so a replica without a disk needs a snapshot.

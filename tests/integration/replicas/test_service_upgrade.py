@@ -57,6 +57,24 @@ def wait_shown(g, node, **wanted):
     vsrun.wait_for(has_them, PATIENCE, lambda: f"node {node} lacks {wanted}: {g.shown()}")
 
 
+def wait_finding(g, *words):
+    """At node 2, whose status may be a second older than the one that wait_shown() has read."""
+    def is_found():
+        done = g.coronet(2, "diagnose")
+        return done.returncode == 1 and all(word in done.stdout for word in words)
+    vsrun.wait_for(is_found, PATIENCE, lambda: f"no {words} in {g.coronet(2, 'diagnose')}")
+
+
+def wait_halted(g):
+    """Amid an election ok-to-stop has other objections, or no answer. It must never agree."""
+    def halts():
+        answers.append(answer := g.coronet(2, "ok-to-stop", "2"))
+        expect(answer.returncode != 0, f"the upgrade goes on: {answer}")
+        return answer.returncode == 1 and "differ from the majority's" in answer.stdout
+    answers = []
+    vsrun.wait_for(halts, PATIENCE, lambda: f"replica 1 is not named: {answers[-1]}")
+
+
 def roll_out(g, full):
     """Node 2 is put back on the way, and keeps the group at version 1 for as long."""
     replace(g, 1, BOTH)
@@ -152,7 +170,7 @@ def all_differ(g):
     expect(answer.returncode == 0, str(answer))
     g.start(3, rules=2)
     wait_shown(g, 1, replies="undecided")
-    expect("no majority agrees" in g.coronet(2, "diagnose").stdout, "no finding")
+    wait_finding(g, "no majority agrees")
     answer = g.coronet(2, "ok-to-stop", f"--wait={PATIENCE}", "2")
     expect(answer.returncode == 0 and "no majority agrees" in answer.stdout, str(answer))
     g.kill(1, 3)
@@ -169,13 +187,8 @@ def without_versions(args):
         g.kill(1)
         g.start(1, rules=1)
         wait_shown(g, 1, replies="differ")
-        found = g.coronet(2, "diagnose")
-        expect(found.returncode == 1 and "Replica 1 " in found.stdout
-               and "differ from the majority's. Put the previous program back" in found.stdout,
-               str(found))
-        answer = g.coronet(2, "ok-to-stop", "2")
-        expect(answer.returncode == 1 and "differ from the majority's" in answer.stdout,
-               str(answer))
+        wait_finding(g, "Replica 1 ", "differ from the majority's. Put the previous program back")
+        wait_halted(g)
         if args.full:
             all_differ(g)
 
@@ -190,14 +203,7 @@ def halts_behind_a_snapshot(args):
         g.kill(1)
         g.call(count=1)
         g.start(1, rules=1)
-        answer = ""
-
-        def halts():
-            nonlocal answer
-            answer = g.coronet(2, "ok-to-stop", "2")
-            expect(answer.returncode != 0, f"the upgrade goes on: {answer}")
-            return "differ from the majority's" in answer.stdout
-        vsrun.wait_for(halts, PATIENCE, lambda: f"replica 1 is not named: {answer}")
+        wait_halted(g)
 
 
 def own_state(args):

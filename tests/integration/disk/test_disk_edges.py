@@ -280,7 +280,9 @@ def a_snapshot_stands_still(disk, _args):
     """Its copy goes by the holes that it shows, which the writer moves meanwhile."""
     def has_client(node):
         files = pathlib.Path(f"/proc/{disk.servers[node].pid}/fd").iterdir()
-        return any("frozen" in os.path.realpath(file) for file in files)
+        with contextlib.suppress(FileNotFoundError):  # a descriptor was closed meanwhile
+            return any("frozen" in os.readlink(file) for file in files)
+        return False
 
     client, data = connect(disk, 1), os.urandom(MIB)
     client.write(MIB + 512, data)

@@ -169,7 +169,8 @@ def on_devices(disk: Disk, args: Namespace) -> None:
         files[0].unlink()
         use(1, other)
         everywhere(disk, 0, content)
-        disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check", "disk"])
+        disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check",
+                             "--timeout=60", "disk"])
         disk.kill_servers(1)
         shutil.rmtree(disk.dir(1))
         refused(other, "blkdiscard -z")

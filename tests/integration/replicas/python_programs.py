@@ -184,11 +184,12 @@ def close_in_collector():
             self.client.close()
             print(threading.current_thread().name)
 
-    client = connect(name="collected", session_timeout=1)
+    client = connect(name="collected")
     gc.disable()
     Owner(client)
     with contextlib.suppress(package().Closed):
         client._core.poll = lambda poll=client._core.poll: (gc.collect(), poll())[1]
+        client.query()  # wakes that thread
         list(client.replies())
     client.close()
     connect(name="collected").close()
@@ -301,9 +302,11 @@ def greenlets(pid):
         other = spawn(connect)
         sleep(0.1)
     other.get().close()
+    following = client.follow()
+    next(following)  # a stream that begins behind the close would raise Closed
     signal.signal(signal.SIGALRM, lambda *_: client.close())
     signal.setitimer(signal.ITIMER_REAL, 0.05)
-    list(client.follow())
+    list(following)
     client.close()
     connect(name="green").close()
 

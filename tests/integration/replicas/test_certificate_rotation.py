@@ -74,8 +74,10 @@ def rotation(args, **settings):
         g.start_clients()
         g.whole()
         before = g.sessions()
-        expect(all(row["address"].startswith(g.ip(int(row["identity"][4:]))) for row in before),
-               f"the list lacks connections: {before}")
+        # A client that has just left a stalled replica has no address for a moment.
+        vsrun.wait_for(lambda: all((row["address"] or "").startswith(g.ip(int(row["identity"][4:])))
+                                   for row in g.sessions()),
+                       PATIENCE, lambda: f"the list lacks connections: {g.sessions()}")
         root = pki.Certificate(g.dir, "second root")
         middle = pki.Certificate(g.dir, "middle", issuer=root, is_ca=True)
         old, new = (pki.Certificate(g.dir, f"host{FIRST_HOST}", issuer=ca) for ca in (g.ca, middle))

@@ -6,6 +6,7 @@
 import hashlib
 import os
 import pathlib
+import re
 import subprocess
 
 import harness  # noqa: F401
@@ -52,6 +53,12 @@ def saved_files(g):
         probe.close()
 
 
+def wait_last_word(mirror, words):
+    """A stalled replica is an outage too, so the number of such lines says nothing."""
+    vsrun.wait_for(lambda: re.findall("Trying on|serves now", mirror.text())[-1:] == [words],
+                   PATIENCE, mirror.text)
+
+
 def replacement(g):
     """The manual's steps beside a running client and mirror. The client's file is a link that is
     replaced, by a relative path; the mirror's is rewritten in place."""
@@ -75,18 +82,21 @@ def replacement(g):
     link.unlink()
     link.symlink_to(g.secret("whole", new["key"]))
     g.kill(1)
-    vsrun.wait_for(lambda: mirror.text().count("Trying on") == 2, PATIENCE, mirror.text)
+    wait_last_word(mirror, "Trying on")
     g.restart(**{name: g.secret(path.name, new[name]) for name, path in paths.items()})
     client.works().close()
     mirror.says("has another key")
     mirror_key.write_text(new["read_key"])
-    vsrun.wait_for(lambda: mirror.text().count("serves now") == 2, PATIENCE, mirror.text)
+    wait_last_word(mirror, "serves now")
     mirror.kill()
 
 
 def refused_for_good(g):
-    client = g.connect(timeout_ms=500)
-    g.restart(key=g.keygen("unshared"))
+    """The client gives up after twice its session's timeout. A stall as long as that timeout, from
+    the connect to the restart, would end the session instead."""
+    unshared = g.keygen("unshared")
+    client = g.connect(timeout_ms=2000)
+    g.restart(key=unshared)
     client.says("CS_ERR_SECURITY", "another key").close()
 
 

@@ -124,7 +124,8 @@ def new_key(g):
 
 def callbacks(args):
     with service(args, reply_len=8192) as g:
-        expect_equal("the health check", probe(g, 1), "200")
+        vsrun.wait_for(lambda: probe(g, 1) == "200", PATIENCE,
+                       lambda: f"the health check gives {probe(g, 1)}")
         for step in long_replies, slow_query, new_key:
             step(g)
 

@@ -7,13 +7,14 @@ import contextlib
 import os
 import signal
 import sys
+import threading
 import time
 from pathlib import Path
 
 import harness
 import layerrun
 import vsrun
-from checks import expect, expect_equal
+from checks import expect
 
 sys.path.append(os.path.join(harness.ROOT, "perf", "compare"))
 from testbed import configure_by_init, init_command  # noqa: E402
@@ -23,7 +24,11 @@ LINK_MBIT = 100
 # By the node that writes to each group: the size of a write, and how many are in flight.
 LOADS = {1: (65536, 16), 2: (4096, 256), 3: (512, 1024)}
 MIB = 1 << 20
-PROFILES = ("default", "latency")
+# The token timeout of each profile [s].
+PROFILES = {"default": 3, "latency": 0.1}
+# What each node sends in a round: three seconds of its link [bytes].
+ROUND = 3 * LINK_MBIT * 10**6 // 8
+SPOILT_MAX = 20
 
 
 @contextlib.contextmanager
@@ -51,27 +56,75 @@ def group(run, name):
     return replicas
 
 
+@contextlib.contextmanager
+def host_stalls(seconds):
+    """Yields a list of the times at which a CPU had not run a sleeper for so long. The daemons'
+    own count of pauses would also excuse a daemon that blocks on its full link."""
+    def watch(cpu):
+        os.sched_setaffinity(0, {cpu})
+        last = time.monotonic()
+        while not ended.wait(seconds / 5):
+            if (now := time.monotonic()) - last > seconds:
+                stalls.append(now)
+            last = now
+
+    stalls, ended = [], threading.Event()
+    for cpu in os.sched_getaffinity(0):
+        threading.Thread(target=watch, args=(cpu,), daemon=True).start()
+    try:
+        yield stalls
+    finally:
+        ended.set()
+
+
+def send_a_round(run, writers):
+    """Waits until each node has sent ROUND more bytes, and each group has committed a write."""
+    until = {node: run.figures(node)["transport.tx_bytes"] + ROUND for node in NODES}
+    writes = dict.fromkeys(writers, 0)
+
+    def is_sent():
+        time.sleep(0.5)  # each look starts programs, which compete with the daemons for the CPUs
+        for node, writer in writers.items():
+            report = writer.report()
+            expect(not report["failed"], f"group {node}: {report}")
+            writes[node] += report["writes"]
+        return all(writes[n] and run.figures(n)["transport.tx_bytes"] >= until[n] for n in NODES)
+
+    vsrun.wait_for(is_sent, 120, lambda: f"the links stay empty; writes by group: {writes}")
+
+
 def full_links(args, profile):
-    with ring(args, profile) as run:
+    """A ring may be lost only behind a stall of the host, and that round does not count."""
+    def rings_lost():
+        return {node: run.figures(node)["core.handovers"] for node in NODES}
+
+    with ring(args, profile) as run, host_stalls(PROFILES[profile] * 0.7) as stalls:
         writers = {node: group(run, f"g{node}")[node] for node in NODES}
         run.cluster.rate(f"{LINK_MBIT}mbit")
         before = {node: run.figures(node) for node in NODES}
-        began = time.monotonic()
+        began, lost = time.monotonic(), rings_lost()
         for node, (size, window) in LOADS.items():
             writers[node].ask(f"load {size} {window}")
-        while time.monotonic() < began + (600 if args.full else 10):
-            time.sleep(5)
-            for node, writer in writers.items():
-                expect_equal(f"rings that node {node} has lost",
-                             run.figures(node)["core.handovers"], before[node]["core.handovers"])
-                report = writer.report()
-                expect(report["writes"] and not report["failed"], f"group {node}: {report}")
+        starts, spoilt = [began], 0
+        # Two rounds must count, and most of them.
+        while len(starts) - 1 < 2 * spoilt + 2 or time.monotonic() < began + 600 * args.full:
+            starts.append(time.monotonic())
+            send_a_round(run, writers)
+            if (now := rings_lost()) != lost:
+                # The counters lag, so the stall may have been in the round before.
+                expect(stalls and stalls[-1] > starts[-2],
+                       f"the rings that each node has lost have gone from {lost} to {now}")
+                if (spoilt := spoilt + 1) > SPOILT_MAX:
+                    raise vsrun.NotRun(f"the host has stalled {len(stalls)} times")
+                run.wait()
+                lost = rings_lost()
         for node in NODES:
             queue = run.cluster.run(node, "tc -s qdisc show dev eth0".split()).stdout
             expect("overlimits 0 " not in queue, f"the link of node {node} was never full")
         sent = min(run.figures(n)["transport.tx_bytes"] - before[n]["transport.tx_bytes"]
                    for n in NODES)
-        return f"each node sent {sent * 8e-6 / (time.monotonic() - began):.0f} Mbit/s or more"
+        return (f"each node sent {sent * 8e-6 / (time.monotonic() - began):.0f} Mbit/s or more; "
+                f"stalls of the host have spoilt {spoilt} rounds")
 
 
 def peak_mib(pid):

@@ -191,6 +191,11 @@ def sessions(args):
             f"{args.build}/tests/integration/chain_client", "to=127.0.0.1:7100", f"key={key}",
             "count=20", "trace=/dev/null", f"connect_ms={1000 * seconds}"], check=False)
 
+    def is_put_off():
+        """The client names only the last cause before its timeout, which may be an election."""
+        expect((done := call(1)).returncode != 0, done)
+        return "only when all voters" in done.stderr
+
     def contents():
         return {path: pathlib.Path(path).read_bytes() for path in group.files(3)}
 
@@ -201,7 +206,7 @@ def sessions(args):
         for node, tree in enumerate((args.new, args.new, args.old), 1):
             run(tree, node)
         group.whole()
-        expect("only when all voters" in (done := call(1)).stderr, done)
+        vsrun.wait_for(is_put_off, release.PATIENCE, lambda: str(call(1)))
         group.crash(3)
         group.working(1, 2)
         expect(format_of(group, 3) == 1, "format 2 is early")

@@ -75,13 +75,23 @@ def refused(g, says, node=TLS, **options):
     expect(done.returncode == 1 and says in done.stderr, f"expected {says!r}: {done}")
 
 
+def kept_waiting(g, says, node=TLS, **options):
+    """The client tries until its timeout, and names only the last cause, which may be a stall."""
+    def is_told():
+        calls.append(done := g.call(False, to=g.addresses(node), connect_ms=500, **options))
+        expect(done.returncode == 1, f"expected {says!r}: {done}")
+        return says in done.stderr
+    calls = []
+    vsrun.wait_for(is_told, PATIENCE, lambda: f"expected {says!r}: {calls[-1]}")
+
+
 def wrong_settings(g):
     with open(os.open(g.cluster.keyfile, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as f:
         f.write(os.urandom(256))
     refused(g, "has another key", key=g.keygen("other"))
     refused(g, "cluster's key is not for clients", key=g.cluster.keyfile)
     refused(g, "this key only reads", key=g.read_key)
-    refused(g, "a key", key=None, connect_ms=500)
+    kept_waiting(g, "a key", key=None)
     refused(g, "cleartext", node=CLEAR)
 
 
@@ -100,17 +110,16 @@ def malformed(g):
 def never_reads(g):
     """Its requests wait at 16 MiB of replies. Once no more can wait, its session ends.
     A follower that does not read is dropped too."""
-    raw = Raw(g, hello() + attach(1))
+    raw = Raw(g, hello() + attach(1), node=1)
     session = raw.read(ATTACHED)[0]
     for number in range(1, 230):
         raw.socket.sendall(frame(REQUEST, bytes(131072), number=number))
     vsrun.wait_for(lambda: g.model().ends.get(session) == OVERFLOW, PATIENCE, "the session lasts")
     raw.is_told("replies were unread")
-    follower = Raw(g, hello(timeout_ms=300) + attach(2) + frame(FOLLOW))
+    follower = Raw(g, hello(timeout_ms=300) + attach(2) + frame(FOLLOW), node=1)
     begun = follower.read(ATTACHED)[0]
-    vsrun.wait_for(lambda: any(r["node"] == CLEAR and r["index"] > begun
-                               and r["service"]["followers"] == 1 for r in g.shown()),
-                   PATIENCE, "the follower stays")
+    vsrun.wait_for(lambda: any(r["index"] > begun and r["service"]["followers"] == 1
+                               for r in g.shown()), PATIENCE, "the follower stays")
     follower.is_told("has read nothing")
 
 
@@ -124,7 +133,7 @@ def too_many(g):
         answers.append(crowd[-1].read(WELCOME, GOODBYE)[1])
     full = sum(b"limit of connections" in answer for answer in answers)
     expect(FILES < full < 1.5 * FILES, f"{full} are told of the limit")
-    refused(g, "limit of connections", node=CLEAR, key=None, connect_ms=500)
+    kept_waiting(g, "limit of connections", node=CLEAR, key=None)
     g.working()
     crowd.clear()
     g.call(to=g.addresses(CLEAR), key=None)
@@ -144,7 +153,7 @@ def begin(g):
     expect_equal("a replica without a service", service(g, 3), {})
     vsrun.wait_for(lambda: "Sessions have not begun" in g.coronet(3, "groups").stdout, PATIENCE,
                    "groups does not say that sessions wait")
-    refused(g, "only when all voters", connect_ms=500)
+    kept_waiting(g, "only when all voters")
     g.kill(3)
     g.start(3)
     g.client_options = {g.hosts[0]: {"to": g.addresses(TLS)},
@@ -165,21 +174,40 @@ def shown(g):
             "refused_clients_total": lambda n: n >= 10}.items()})
 
 
-def edges(args):
-    with Chain(args, hosts=2) as g:
+@contextlib.contextmanager
+def reachable(args, **settings):
+    """A service to which this script can connect. Its state is checked at the end."""
+    with Chain(args, **settings) as g:
         subprocess.run(["ip", "addr", "add", f"{netns.PREFIX}.200/24", "dev", netns.BRIDGE],
                        check=True)
+        yield g
+        index, digest = g.rest()
+        expect_equal("the final hash", digest, g.model().hashes[index])
+
+
+def edges(args):
+    with reachable(args, hosts=2) as g:
         begin(g)
         silent = [Raw(g, node=node) for node in (TLS, CLEAR)]
-        for step in wrong_settings, malformed, shown, never_reads:
+        for step in wrong_settings, malformed, shown:
             step(g)
             g.working()
         for raw in silent:
             raw.is_closed()
         too_many(g)
-        index, digest = g.rest()
-        expect_equal("the final hash", digest, g.model().hashes[index])
+
+
+def no_reading(args):
+    """On a lone replica, because the election behind a stall of a peer ends every connection."""
+    with reachable(args, nodes=1, client={"key": None},
+                   options={"key": None, "read_key": None}) as g:
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        g.start_clients()
+        g.whole()
+        never_reads(g)
+        g.working()
 
 
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), [("edges", edges)])
+    vsrun.parts(vsrun.arguments(__doc__), [("edges", edges), ("no reading", no_reading)])

@@ -12,6 +12,7 @@ import harness  # noqa: F401
 import ledger
 import served
 import vsrun
+from chain import STEADY
 from checks import expect, expect_equal
 from ledger import Ledgers
 
@@ -220,7 +221,11 @@ def intruders(g):
     """The same directory, the same id, another group's directory, and an id that does not vote."""
     spare = os.path.join(g.disk(1), "spare")
     refused(g, 1, "CS_ERR_BUSY", g.directory(1))
+    # Beside a majority without replica 2, its twin could catch up while it stalls, and outrank it.
+    g.kill(3)
     refused(g, 1, "CS_ERR_EXIST", "replica 2", dir=spare + "1", id=2)
+    g.start(3)
+    g.whole()
     for directory, status, words in ((spare + "2", 0, "begins the group ledger"),
                                      (spare + "2", 2, "holds a replica"),
                                      (g.directory(1), 2, "in use"), ("/no/parent", 2, "No such")):
@@ -246,7 +251,7 @@ def main():
     large = {"options": {"size": 262144}}
     vsrun.parts(args, [
         ("calls", calls),
-        ("intruders", case(intruders)),
+        ("intruders", case(intruders, totem=STEADY)),
         ("a kill after a merge", case(kill_after_merge)),
         ("daemons restart in turn", case(daemons_restart_in_turn)),
         ("the lowest is behind", case(lowest_is_behind)),

@@ -171,7 +171,7 @@ static int op_adjust(struct cn_map *m, const char *key, int32_t by)
 	if (e == NULL) {
 		return -ENOENT;
 	}
-	if (e->type < CN_MAP_I8 || e->type > CN_MAP_U64) {
+	if (e->type < CN_MAP_I8 || e->type > CN_MAP_U64 || e->len > sizeof sum) {
 		return -EINVAL;
 	}
 	v = cn_cmap_index_value(e);

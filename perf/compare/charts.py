@@ -74,6 +74,8 @@ CONTESTED = [
          "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast", "embedded-no-offload"),
     Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
+    Pair("libraft commits a lone write {} faster than embedded replicas", "",
+         "durable", replicas.ONE, P50, "libraft", "embedded"),
     Pair("At the 99th percentile, libraft commits a lone write {} faster", "",
          "durable", replicas.ONE, P99, "libraft"),
     Pair("When the leader's host falls silent, etcd commits again {} sooner, with default timeouts",

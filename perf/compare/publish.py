@@ -56,6 +56,9 @@ def origins(found: Results) -> str:
     sections: dict[tuple[str, str], list[str]] = {}
     for name, sheet in found.items():
         sections.setdefault((sheet.commit or "not recorded", sheet.machine), []).append(f"`{name}`")
+    if len(sections) == 1:
+        (commit, machine), = sections
+        return f"All figures are of commit {commit}, on {machine}."
     return tables.markdown([["sections", "commit", "machine"],
                             *([", ".join(names), *origin] for origin, names in sections.items())])
 

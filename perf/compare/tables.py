@@ -47,7 +47,11 @@ def factor(ratio: float) -> str:
 
 def verdict(ratio: float | None, better: str = "better", worse: str = "worse") -> str:
     """A ratio with its direction in a word, because a bare 0.80 reads as a win or as a loss."""
-    return f"{factor(ratio)} {better if ratio >= 1 else worse}" if ratio else ""
+    if not ratio:
+        return ""
+    if factor(ratio) == factor(1):
+        return "equal"
+    return f"{factor(ratio)} {better if ratio > 1 else worse}"
 
 
 def cells(section: Section, sheet: Sheet) -> Table:

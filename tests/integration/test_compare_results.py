@@ -22,6 +22,7 @@ import charts  # noqa: E402
 import cpg_load  # noqa: E402
 import driver  # noqa: E402
 import results  # noqa: E402
+import tables  # noqa: E402
 import testbed  # noqa: E402
 from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
 from section import CORONET, COROSYNC, P50, P99, Void  # noqa: E402
@@ -174,7 +175,15 @@ class Publishing(unittest.TestCase):
         self.store_and_publish(found)
         self.assertIn("| 20 µs | libraft: 16 µs | 1.25× **slower** |", self.text("README.md"))
         self.assertIn("| 1.25× worse / 4.0× better |", self.text(publish.PAGE))
-        self.assertRegex(charts.peers_ahead(found), r"^- libraft .* 1.25× faster .*$")
+        self.assertRegex(charts.peers_ahead(found), r"^(- libraft .* 1.25× faster .*\n?){2}$")
+
+    def test_a_tie_is_called_one(self):
+        self.assertEqual([tables.verdict(ratio) for ratio in (0.997, 1, 1.01)],
+                         ["equal", "equal", "1.01× better"])
+
+    def test_one_commit_needs_no_table(self):
+        found = {name: Sheet(machine="X", commit="0123abcd") for name in ("cmap", "load")}
+        self.assertEqual(publish.origins(found), "All figures are of commit 0123abcd, on X.")
 
     def test_a_section_that_has_not_run_leaves_no_stub(self):
         found = made_up_result()

@@ -323,6 +323,18 @@ class Ledgers:
         console.wait(f"waiting for reason {reason}", has_reason)
         return sentences[-1]
 
+    def objects(self, at, node, words):
+        """Waits until `coronet ok-to-stop NODE` objects with these words. Amid an election it has
+        other objections, or no answer, but it must never agree."""
+        answers = []
+
+        def has_words():
+            answers.append(answer := self.coronet(at, "ok-to-stop", str(node)))
+            if answer.returncode == 0:
+                raise vsrun.Failed(f"ok-to-stop agrees: {answer}")
+            return answer.returncode == 1 and words in answer.stdout
+        vsrun.wait_for(has_words, 60, lambda: f"ok-to-stop does not say {words!r}: {answers[-1]}")
+
     def ask_when_ready(self, node, command):
         """The answer to one of ledger.c's own commands, which a replica refuses in an election."""
         answers = []

@@ -259,8 +259,7 @@ def hung_disk(args):
         g.verdict()
         g.set(3, "sync_ms", HUNG_MS)
         g.says(1, "diagnose", "The disk has not answered")
-        g.says(1, "ok-to-stop 2", "disk")  # amid an election it has another objection
-        expect((done := g.coronet(1, "ok-to-stop", "2")).returncode != 0, done)
+        g.objects(1, 2, "disk")
         group = json.loads(g.coronet(1, "groups", "--json").stdout)["replica_groups"][0]
         expect(group["replicas"][2]["sync_us"] > 10 ** 6, group)
         labels = f'group="ledger",node="3",pid="{group["replicas"][2]["pid"]}"'

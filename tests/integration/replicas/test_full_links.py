@@ -117,6 +117,7 @@ def full_links(args, profile):
                 if (spoilt := spoilt + 1) > SPOILT_MAX:
                     raise vsrun.NotRun(f"the host has stalled {len(stalls)} times")
                 run.wait()
+                stalls.clear()  # they excuse no further round
                 lost = rings_lost()
         for node in NODES:
             queue = run.cluster.run(node, "tc -s qdisc show dev eth0".split()).stdout

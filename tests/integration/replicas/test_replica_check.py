@@ -44,13 +44,6 @@ def shown(args, g, value):
                  value)
 
 
-def objects(g):
-    """Amid an election ok-to-stop has other objections, or no answer. It must never agree."""
-    advice = g.coronet(1, "ok-to-stop", "2")
-    expect(advice.returncode != 0, str(advice))
-    return advice.returncode == 1 and "differed" in advice.stdout
-
-
 class OwnLedgers(ledger.Ledgers):
     """The directory that the manual moves holds both the replica's files and the program's."""
 
@@ -74,7 +67,7 @@ def repair(args):
         g.whole()
         check(args, g.cluster, 1, "1: equal", "2: equal", "3: DIFFERS from the majority at index")
         shown(args, g, 1)
-        vsrun.wait_for(lambda: objects(g), 60, lambda: str(g.coronet(1, "ok-to-stop", "2")))
+        g.objects(1, 2, "differed")
         g.cluster.wait_log(3, "on node 3 .* The state differed from the majority's")
         g.kill(3)
         g.start(3)

@@ -65,16 +65,6 @@ def wait_finding(g, *words):
     vsrun.wait_for(is_found, PATIENCE, lambda: f"no {words} in {g.coronet(2, 'diagnose')}")
 
 
-def wait_halted(g):
-    """Amid an election ok-to-stop has other objections, or no answer. It must never agree."""
-    def halts():
-        answers.append(answer := g.coronet(2, "ok-to-stop", "2"))
-        expect(answer.returncode != 0, f"the upgrade goes on: {answer}")
-        return answer.returncode == 1 and "differ from the majority's" in answer.stdout
-    answers = []
-    vsrun.wait_for(halts, PATIENCE, lambda: f"replica 1 is not named: {answers[-1]}")
-
-
 def roll_out(g, full):
     """Node 2 is put back on the way, and keeps the group at version 1 for as long."""
     replace(g, 1, BOTH)
@@ -188,7 +178,7 @@ def without_versions(args):
         g.start(1, rules=1)
         wait_shown(g, 1, replies="differ")
         wait_finding(g, "Replica 1 ", "differ from the majority's. Put the previous program back")
-        wait_halted(g)
+        g.objects(2, 2, "differ from the majority's")
         if args.full:
             all_differ(g)
 
@@ -203,7 +193,7 @@ def halts_behind_a_snapshot(args):
         g.kill(1)
         g.call(count=1)
         g.start(1, rules=1)
-        wait_halted(g)
+        g.objects(2, 2, "differ from the majority's")
 
 
 def own_state(args):

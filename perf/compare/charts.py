@@ -8,7 +8,7 @@ from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
 from sections import aeron, corosync, failover, large, leader, replicas
-from tables import Table, factor, times_better, verdict
+from tables import Table, factor, is_tie, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
@@ -66,20 +66,28 @@ HEADLINE = FIRST_SCREEN + FURTHER
 CONTESTED = [
     Pair("On kernel sockets, Aeron's invoker answers {} faster than an embedded node", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
+    Pair("At the 99th percentile, the invoker answers {} faster", "",
+         "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
     Pair("Aeron's driver process, which yields, answers {} faster than a daemon that sleeps", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
-    Pair("With multicast and IP fragments, Aeron sends 64 KB to two hosts {} faster", "",
-         "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast", "embedded"),
-    Pair("Where Coronet has no segmentation offload, Aeron sends 64 KB to two hosts {} faster", "",
-         "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast", "embedded-no-offload"),
+    Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
+         "rates", aeron.flood("1 KB", "two"), MESSAGES, "aeron-multicast", "embedded"),
+    Pair("Where Coronet has no segmentation offload, Aeron with IP fragments leads: {} for 64 KB",
+         "", "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast",
+         "embedded-no-offload"),
     Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
     Pair("libraft commits a lone write {} faster than embedded replicas", "",
          "durable", replicas.ONE, P50, "libraft", "embedded"),
     Pair("At the 99th percentile, libraft commits a lone write {} faster", "",
          "durable", replicas.ONE, P99, "libraft"),
+    Pair("Without a sync, libraft's 99th percentile is {} lower", "",
+         "durable-variants", replicas.UNSYNCED, P99, "libraft"),
     Pair("When the leader's host falls silent, etcd commits again {} sooner, with default timeouts",
-         "", "leader", leader.SILENT, replicas.PAUSE, "etcd")]
+         "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
+    Pair("In an idle ring of 32 nodes, Corosync sends {} fewer bytes, as Coronet adds heartbeats",
+         "", "large", "32 nodes", large.IDLE_SENT),
+    Pair("In that ring, Corosync takes {} less CPU time", "", "large", "32 nodes", large.IDLE_CPU)]
 
 
 def unit(figure: str) -> str:
@@ -100,7 +108,7 @@ def headline(results: Results, pairs: list[Pair]) -> Table:
 
 def peers_ahead(results: Results) -> str:
     return "\n".join(f"- {pair.title.format(factor(ratio))}." for pair in CONTESTED
-                     if (ratio := pair.ratio(results)) and ratio < 1)
+                     if (ratio := pair.ratio(results)) and ratio < 1 and not is_tie(ratio))
 
 
 def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:

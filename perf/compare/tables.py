@@ -45,11 +45,16 @@ def factor(ratio: float) -> str:
     return (number(ratio) if ratio >= 10 else f"{ratio:.{1 if ratio >= 2 else 2}f}") + "×"
 
 
+def is_tie(ratio: float) -> bool:
+    """Whether factor() rounds the ratio to 1."""
+    return factor(ratio) == factor(1)
+
+
 def verdict(ratio: float | None, better: str = "better", worse: str = "worse") -> str:
     """A ratio with its direction in a word, because a bare 0.80 reads as a win or as a loss."""
     if not ratio:
         return ""
-    if factor(ratio) == factor(1):
+    if is_tie(ratio):
         return "equal"
     return f"{factor(ratio)} {better if ratio > 1 else worse}"
 

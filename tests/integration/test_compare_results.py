@@ -162,7 +162,7 @@ class Publishing(unittest.TestCase):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |  |",
-                     "| Coronet, daemon | 20 |", "`coronet init` | 80 / 20 |",
+                     "| Coronet, daemon | 20 / - |", "`coronet init` | 80 / 20 |",
                      "Not measured: there is no guest.", "| `rdma` | 0123abcd | another |"):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
         plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))

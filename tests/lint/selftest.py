@@ -20,7 +20,7 @@ def prepare_size(tree):
     with open(os.path.join(tree, "rings/base/big.c"), "a", encoding="utf-8") as f:
         f.write("\ta++;\n" * 71 + "\treturn a;\n}\n" + "\n" * 730)
     with open(os.path.join(tree, "rings/base/big.h"), "w", encoding="utf-8") as f:
-        f.write("\n" * 251)
+        f.write("/*\n * not counted\n */\n" + "int counted; /* too */\n" + "\n" * 250)
     os.makedirs(os.path.join(tree, "tests/lint"))
     with open(os.path.join(tree, "tests/lint/size_exceptions.txt"), "w", encoding="utf-8") as f:
         f.write("rings/base/gone.c lines 900 nobody remembers why\n")

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Sizes: functions of at most 70 lines, 4 levels of nesting and 6 parameters; files of at most 800
-lines, headers of 250; lines of at most 100 columns, a tab counting for eight. Prints a report of
-the tree with -v. The exceptions stand in size_exceptions.txt: that list may only shrink, so an
-entry that is not needed any more, or whose figure could be lower, is a problem too."""
+lines, headers of 250 without their comments; lines of at most 100 columns, a tab counting for
+eight. Prints a report of the tree with -v. The exceptions stand in size_exceptions.txt: that list
+may only shrink, so an entry that is not needed any more, or whose figure could be lower, is a
+problem too."""
 
 import os
 import re
@@ -62,11 +63,21 @@ def microhttpd_says(signature):
     return len(signature.parameters) == 8 and "struct MHD_Connection" in signature.parameters[1]
 
 
+def comment_lines(text):
+    """How many lines hold a comment and nothing else."""
+    return sum(bool(line.strip()) and not code.strip()
+               for line, code in zip(text.split("\n"), tree.blank(text).split("\n")))
+
+
 def measure_c(report, path, text):
     """One C file or header."""
     n = text.count("\n")
     report.files.append((n, path))
-    report.limit(path, "lines", n, HEADER_LINES if path.endswith(".h") else FILE_LINES)
+    if path.endswith(".h"):
+        # A header holds the contracts, which the limit must not shorten.
+        report.limit(path, "lines", n - comment_lines(text), HEADER_LINES)
+    else:
+        report.limit(path, "lines", n, FILE_LINES)
     for f in tree.functions(text):
         where = f"{path}:{f.signature.name}"
         report.functions.append((f.lines, where))

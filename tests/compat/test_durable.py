@@ -10,14 +10,13 @@ import struct
 import sys
 
 import release
-
 import vsrun
 from checks import expect
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
 from ledger import Ledgers  # noqa: E402
-from test_durable_network import IS_DATAGRAM, drop  # noqa: E402
+from replica_faults import IS_DATAGRAM, drop  # noqa: E402
 
 
 class Upgraded(Ledgers):

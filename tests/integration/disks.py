@@ -12,7 +12,7 @@ import struct
 import netns
 import vsrun
 from checks import expect_equal as expect
-from test_shared_keys import ACCESS, OK, Ring
+from keys_ring import ACCESS, OK, Ring
 
 FAILED_OPERATION = 21
 FULL, READ_ONLY, IO_ERROR = (os.strerror(e) for e in (errno.ENOSPC, errno.EROFS, errno.EIO))

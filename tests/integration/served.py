@@ -12,7 +12,7 @@ import tempfile
 import isolate
 import vsrun
 from checks import expect
-from test_slow_reader import Member
+from paced_member import Member
 
 # Hostile to HTML, JSON and Prometheus alike. The daemon shows the last two bytes as "?".
 GROUP = 'Zürich台帳<script>alert("\\")</script>\n\x7f'
@@ -21,6 +21,9 @@ GROUP_SHOWN = 'Zürich台帳<script>alert("\\")</script>??'
 SLOW_READERS = "ipc {\n\tclient_patience: 600000\n\tclient_backlog: 16\n}\n"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 SAMPLE = re.compile(r"^(coronet_\w+(?:\{.*\})?) (\S+)$", re.M)
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+NAME = b'<b>"\\\xe9'  # the last byte is no UTF-8
+NAME_SHOWN = '<b>"\\?'
 
 
 def program(build):

@@ -8,6 +8,7 @@ import subprocess
 
 import isolate
 import vsrun
+from conf_host import judge
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 CORPUS = os.path.join(ROOT, "tests", "fuzz", "corpus", "conf")
@@ -38,14 +39,6 @@ def sub(pattern, replacement):
 def totem(line):
     """The clean file with another line in its totem section, as line 4."""
     return sub(r"^\tversion: 2\n", f"\\g<0>\t{line}\n")
-
-
-def judge(results):
-    """results: {name: None if right, else what happened}."""
-    bad = [f"{name}: {what}" for name, what in results.items() if what is not None]
-    if bad:
-        raise vsrun.Failed(f"{len(bad)} of {len(results)}:\n" + "\n".join(bad))
-    return f"{len(results)} cases"
 
 
 def unless(result, status, pattern):

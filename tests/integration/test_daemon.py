@@ -16,11 +16,11 @@ import unittest.mock
 import isolate
 import netns
 import vsrun
+from users import FRIEND, NOBODY, STRANGER, as_user, can_change_user
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CALL = os.path.join(HERE, "cpgcall.py")
 CS_OK, CS_ERR_ACCESS = 1, 11
-NOBODY, FRIEND, STRANGER = 65534, 1234, 4321
 
 GOOD = netns.conf_text({1: "127.0.0.1"})
 
@@ -131,11 +131,6 @@ def clean_leave(args):
         return f"ended after {ended:.2f} s, new ring after {formed:.2f} s; {text}"
 
 
-def as_user(uid, argv, gid=None):
-    return ["setpriv", "--reuid", str(uid), "--regid", str(uid if gid is None else gid),
-            "--clear-groups", *argv]
-
-
 def initialize(run, uid, gid=None):
     """cs_error_t that a process of this user gets, and of this group if it is not named alike."""
     out = run.cluster.run(1, as_user(uid, [sys.executable, CALL, "initialize"], gid),
@@ -148,11 +143,6 @@ def open_ways(run):
     node = run.cluster.nodes[1]
     for folder in (isolate.directory(), run.cluster.dir, node.dir, node.run_dir):
         os.chmod(folder, 0o755)
-
-
-def can_change_user():
-    done = subprocess.run(as_user(NOBODY, ["true"]), capture_output=True, check=False)
-    return done.returncode == 0
 
 
 def access(args):

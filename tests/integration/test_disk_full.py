@@ -9,7 +9,7 @@ import struct
 import vsrun
 from checks import expect_equal as expect
 from disks import FAILED_OPERATION, FULL, Disks
-from test_shared_keys import OK
+from keys_ring import OK
 
 
 def full_disk(args):

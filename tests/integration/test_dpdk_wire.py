@@ -13,7 +13,7 @@ import sys
 import harness  # noqa: F401
 import netns
 import vsrun
-from test_dpdk import GROUP, has_dpdk
+from dpdk_ring import GROUP, has_dpdk
 
 KERNEL, BYPASS, TO = 1, 2, 3
 STATION, TO_STATION = "02:00:00:00:00:01", "02:00:00:00:00:03"

@@ -5,104 +5,19 @@
 No time is asserted. Where a change must not wait for silence, the token timeout is longer than the
 test waits. The bounds are checked in the simulator.
 """
+
 import os
 import re
 import signal
-import subprocess
 import time
 
 import netns
 import vsrun
+from failover_run import ALL, LONG, WAIT_S, Run, embedded
 
 SHORT = {"token": 600}
-# Longer than any wait here, so that only a report can end a ring.
-LONG = {"token": 120000, "token_retransmit": 100}
-WAIT_S = 30
 # A lasting fault is watched for so long after its change: more than token and consensus together.
 QUIET_S = 2.5
-VOTES = "quorum {\n\tprovider: corosync_votequorum\n}\n"
-ALL = [1, 2, 3]
-
-
-class Run(vsrun.Run):
-    """A cluster with votequorum, whose rings are read from the daemons' logs."""
-
-    def __init__(self, args, totem, nodes=3, **cluster):
-        super().__init__(args.build, nodes, totem, quick=False, seed=args.seed, extra=VOTES,
-                         **cluster)
-        self.before = {}
-
-    def all_rings(self, nodeid):
-        """The members of each ring of the node's present daemon."""
-        log = self.cluster.log_text(nodeid).rpartition("starting up")[2]
-        rings, members = [], set()
-        for joined, left in re.findall(r"was formed\.(?: Members joined: ([\d ]*\d))?"
-                                       r"(?: Members left: ([\d ]*\d))?", log):
-            members = members - set(map(int, left.split())) | set(map(int, joined.split()))
-            rings.append(sorted(members))
-        return rings
-
-    def rings(self, nodeid):
-        """Those since mark()."""
-        return self.all_rings(nodeid)[self.before.get(nodeid, 0):]
-
-    def mark(self):
-        self.before = {i: len(self.all_rings(i)) for i in self.nodes}
-        self.fault()
-
-    def reach(self, members):
-        """Waits until these nodes have logged a ring of themselves."""
-        for i in members:
-            vsrun.wait_for(lambda i=i: self.all_rings(i)[-1:] == [members], WAIT_S,
-                           lambda i=i: f"node {i} had {self.all_rings(i)}, and no ring {members}")
-
-    def begin(self, members, senders=()):
-        """Starts these nodes, and a client on each of senders."""
-        self.cluster.start(*members)
-        self.wait(members)
-        self.reach(members)
-        for i in senders:
-            self.client(i, "--rate", 500, "--max", 400)
-        self.joined()
-        self.clients_have(20, WAIT_S)
-        self.mark()
-
-    def expect(self, *sides, quiet_s=0.0):
-        """Each side has formed its ring by exactly one change, and keeps it."""
-        for side in sides:
-            self.reach(side)
-        time.sleep(quiet_s)
-        for side in sides:
-            self.have_had(side, [side])
-
-    def have_had(self, nodeids, rings):
-        for i in nodeids:
-            if self.rings(i) != rings:
-                tail = "\n".join(self.cluster.log_text(i).splitlines()[-15:])
-                raise vsrun.Failed(f"node {i} had the rings {self.rings(i)}, not {rings}:\n{tail}")
-
-    def filter(self, nodeid, *rules):
-        """Replaces the test's own rules for what comes in at a node."""
-        lines = "".join(f"iifname eth0 {rule}\n" for rule in rules)
-        text = ("table inet test\ndelete table inet test\ntable inet test {\nchain input {\n"
-                f"type filter hook input priority 0;\n{lines}}}\n}}\n")
-        subprocess.run(self.cluster.nodes[nodeid].enter_argv(["nft", "-f", "-"]), input=text,
-                       text=True, check=True)
-
-    def watchers(self, nodeid):
-        """Ids of the node's coronet-watch processes that have not ended."""
-        found = []
-        for pid in self.cluster.processes_of(nodeid):
-            try:
-                if os.path.basename(os.readlink(f"/proc/{pid}/exe")) == "coronet-watch":
-                    found.append(pid)
-            except OSError:
-                pass  # it has ended meanwhile
-        return found
-
-    def end(self):
-        self.finish()
-        return self.verdict()
 
 
 def killed(args, transport, victim, senders, **cluster):
@@ -115,13 +30,6 @@ def killed(args, transport, victim, senders, **cluster):
         run.cluster.start(victim)
         run.reach(ALL)
         return run.end()
-
-
-def embedded(args, cls=netns.Coronet):
-    """A kind of node that is an application, which has asked for a watcher."""
-    kind = cls.of_build(args.build, ["-W", f"{args.build}/apps/coronetd/coronet-watch"])
-    kind.daemon = f"{args.build}/tests/integration/embedded_node"
-    return kind
 
 
 def watcher(args):

@@ -20,10 +20,9 @@ import threading
 import time
 import urllib.request
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from quickstart_output import ROOT, RUN_SECONDS, compares
+
 NOBODY = 65534
-# Timeouts for a run that hangs [s].
-RUN_SECONDS = 180
 BUILD_SECONDS = 900
 # The demonstration gets SIGTERM when its first daemon runs, but Popen() has not yet returned.
 SIGNAL_IN_POPEN = """
@@ -145,11 +144,6 @@ def disk(argv, tree, env):
     if done.returncode != 0 or len(digests) != 2 or digests[0] != digests[1] or is_left():
         return [f"--disk ends with {done.returncode}, leaving {is_left()}:\n{done.stdout}"]
     return []
-
-
-def compares(text, label):
-    """Whether the output has the table of this transport beside kernel UDP."""
-    return re.search(rf"{label} +kernel UDP +ratio\n(.*( +[1-9][\d,.]*){{2}} +[\d.]+\n){{4}}", text)
 
 
 def bypass(argv, tree, env, full):

@@ -17,8 +17,8 @@ import threading
 from pathlib import Path
 
 import netns
-import test_quickstart
 from checks import expect, expect_equal, run_parts
+from quickstart_output import ROOT, RUN_SECONDS, compares
 
 
 def host():
@@ -35,11 +35,11 @@ def running(build, demo):
     netns.CoronetXdp.of_build(build)  # NotRun without root
     before = host()
     with tempfile.TemporaryDirectory() as folder, subprocess.Popen(
-            [sys.executable, "-B", f"{test_quickstart.ROOT}/apps/examples/bypass.py", "dpdk", demo,
+            [sys.executable, "-B", f"{ROOT}/apps/examples/bypass.py", "dpdk", demo,
              "--rounds=1", f"--build={build}"], env={**os.environ, "TMPDIR": folder}, text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
             preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as run:
-        late = threading.Timer(test_quickstart.RUN_SECONDS, run.terminate)
+        late = threading.Timer(RUN_SECONDS, run.terminate)
         late.start()
         try:
             yield run
@@ -77,8 +77,8 @@ def order_book(build):
     with running(build, "three_books") as run:
         said = run.stdout.read()
         expect(run.wait() == 0 and "three equal books" in said
-               and test_quickstart.compares(said, "DPDK af_xdp")
-               and test_quickstart.compares(said, "DPDK memif"), said)
+               and compares(said, "DPDK af_xdp")
+               and compares(said, "DPDK memif"), said)
 
 
 def ended(build, act, status):

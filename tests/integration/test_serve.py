@@ -15,14 +15,11 @@ import time
 import isolate
 import served
 import vsrun
-from clusterconf import Knet
 from checks import expect
-from served import Server
-from test_daemon import can_change_user
+from clusterconf import Knet
+from served import NAME, NAME_SHOWN, ROOT, Server
+from users import can_change_user
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-NAME = b'<b>"\\\xe9'  # the last byte is no UTF-8
-NAME_SHOWN = '<b>"\\?'
 PEER2 = '{peer="2",peer_name="<b>\\"\\\\?"}'
 PEER3 = '{peer="3",peer_name="node3"}'
 NOBODY, MONITOR = 65534, 4711

@@ -15,49 +15,14 @@ import time
 import netns
 import vsrun
 from checks import expect
+from paced_member import HERE, Member
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 MIB = 1 << 20
 SIZE = 16000
 # Half of the default ipc.client_backlog, where backpressure begins.
 HALF = 32 * MIB
 PATIENT = "ipc {\n\tclient_patience: 600000\n}\n"
 CS_OK = 1
-
-
-class Member:
-    """One pacedclient.py, which has joined its group."""
-
-    def __init__(self, run, node, group):
-        self.proc = run.cluster.popen(
-            node, [sys.executable, os.path.join(HERE, "pacedclient.py"), group],
-            env=run.cluster.nodes[node].kind.load_env(), stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, text=True)
-        self.pid = self.proc.pid
-        self.wait(lambda state: state["members"] != 0, "its join")
-
-    def ask(self, command="state"):
-        """The member's state after a command."""
-        print(command, file=self.proc.stdin, flush=True)
-        line = vsrun.read_until(self.proc, "\n")
-        if not line:
-            raise vsrun.Failed(f"no answer to `{command}`; exit status {self.proc.poll()}")
-        return json.loads(line)
-
-    def wait(self, true, what):
-        """Waits until true(state) is."""
-        vsrun.wait_for(lambda: true(self.ask()), 60, lambda: f"{what}: not in {self.ask()}")
-
-    def got(self, sender):
-        """How many messages of a sender it has received."""
-        return self.ask()["got"].get(str(sender.pid), 0)
-
-    def wait_messages(self, sender, count):
-        """Waits for exactly so many messages of a sender, with none missing in between."""
-        vsrun.wait_for(lambda: self.got(sender) >= count, 60,
-                       lambda: f"{self.got(sender)} of {count} messages have arrived")
-        expect(self.got(sender) == count and self.ask()["holes"] == 0,
-               f"messages are lost or doubled: {self.ask()}")
 
 
 def cluster(args, extra=PATIENT, **more):

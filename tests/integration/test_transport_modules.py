@@ -10,7 +10,7 @@ import subprocess
 
 import vsrun
 from checks import expect
-from test_conf_start import Host
+from conf_host import Host
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BYPASS_LIBRARIES = re.compile(r"librte_|libibverbs|librdmacm|coronet-(dpdk|rdma)\.so")

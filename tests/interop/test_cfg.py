@@ -19,98 +19,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 import isolate  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
-from test_cmap import equal, fine  # noqa: E402
-
-CALLS = os.path.join(HERE, "cfgcalls.py")
-CTL = "corosync-cfgtool"
-PATIENCE = 60
-# Keys that say how a service of one side does, or what differs between two runs.
-OTHER_KEYS = re.compile(
-    r"runtime\.services\.|runtime\.votequorum\.|internal_configuration\.|resources\.|"
-    r"runtime\.config\.totem\.(window_size|max_messages)|runtime\.coronet\.|runtime\.blackbox\.|"
-    # Corosync renews these one reload later.
-    r"runtime\.config\.totem\.interface\.\d+\.knet_ping|runtime\.members\.\d+\.join_count")
-
-
-class Ring:
-    """A ring of nodes; the third is in the list and does not run, unless it is asked for."""
-
-    def __init__(self, kinds, nodes=(1, 2), transport="udpu", extra=""):
-        self.cluster = netns.Cluster(kinds, transport=transport,
-                                     totem={"config_version": 1, "token": 1000}, extra=extra)
-        self.nodes = nodes
-
-    def __enter__(self):
-        self.cluster.__enter__()
-        self.cluster.start(*self.nodes)
-        self.cluster.wait_ring(list(self.nodes))
-        return self
-
-    def __exit__(self, *exc):
-        self.cluster.__exit__(*exc)
-
-    def popen(self, node, argv):
-        return self.cluster.popen(node, argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True,
-                                  errors="backslashreplace",
-                                  env=self.cluster.nodes[node].kind.load_env())
-
-    def run(self, node, *argv, timeout=PATIENCE):
-        """(exit status, output) of a program on a node."""
-        p = self.popen(node, list(argv))
-        try:
-            out, _ = p.communicate(timeout=timeout)
-        except subprocess.TimeoutExpired as e:
-            p.kill()
-            raise vsrun.Failed(f"{' '.join(argv)} does not end") from e
-        return p.returncode, out
-
-    def ctl(self, node, *argv):
-        return self.run(node, CTL, *argv)
-
-    def tracker(self, node, answer):
-        """A program that tracks shutdowns and answers so; it does by now."""
-        p = self.popen(node, [sys.executable, CALLS, "tracker", str(answer)])
-        first = p.stdout.readline()
-        if first != "tracks 1\n":
-            raise vsrun.Failed(f"tracker says {first!r}")
-        return p
-
-    def status(self, node):
-        """Exit status of a daemon that ends."""
-        daemon = self.cluster.nodes[node].daemon
-        try:
-            return daemon.wait(PATIENCE)
-        except subprocess.TimeoutExpired as e:
-            raise vsrun.Failed(f"the daemon of node {node} does not end") from e
-
-    def keys(self, node):
-        """{key and type: value} of a node."""
-        text = self.run(node, "corosync-cmapctl")[1]
-        pairs = (line.split(" = ", 1) for line in text.splitlines() if " = " in line)
-        return {k: v for k, v in pairs if not OTHER_KEYS.match(k) and
-                not k.startswith("config.reload_error_message")}  # newer than Debian's Corosync
-
-    def edit(self, change, *nodes):
-        """Replaces text in the configuration file of nodes."""
-        for node in nodes or self.nodes:
-            with open(self.cluster.nodes[node].conf, encoding="utf-8") as f:
-                text = f.read()
-            new = change(text)
-            if new == text:
-                raise vsrun.Failed("this edit changes nothing")
-            self.cluster.set_conf(node, new)
-
-
-def until(what, fn):
-    """The first true answer of fn."""
-    end = time.monotonic() + PATIENCE
-    while time.monotonic() < end:
-        got = fn()
-        if got:
-            return got
-        time.sleep(0.05)
-    raise vsrun.Failed(f"{what} does not come")
+from cfg_ring import CALLS, CTL, PATIENCE, Ring, compare, until  # noqa: E402
+from transcripts import fine  # noqa: E402
 
 
 # Each part makes a ring of one kind and yields what it saw: (what, text) or (what, (status, text)).
@@ -412,13 +322,6 @@ def resolver_slow(ours):
 LONG = ("by multicast",)
 PARTS = [("without a daemon", without_daemon), ("every call and option", calls_and_options),
          ("by multicast", form_udp), ("ends of nodes", ends), ("reloads", reloads)]
-
-
-def compare(fn, ours, theirs):
-    b = list(fn(ours))
-    a = list(fn(theirs))
-    equal(a, b)
-    return f"{len(a)} things seen"
 
 
 def main():

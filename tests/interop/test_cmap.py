@@ -17,6 +17,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 import isolate  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
+from transcripts import equal, fine, same  # noqa: E402
 
 CALLS = os.path.join(HERE, "cmapcalls.py")
 CTL = "corosync-cmapctl"
@@ -72,28 +73,6 @@ class Ring:
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                env=self.kind.load_env())
         return p, vsrun.read_until(p, "to finish\n")
-
-
-def same(what, a, b):
-    """Two texts, line by line."""
-    if a == b:
-        return
-    theirs, ours = str(a).splitlines(), str(b).splitlines()
-    for i in range(max(len(theirs), len(ours))):
-        x = theirs[i] if i < len(theirs) else "(nothing)"
-        y = ours[i] if i < len(ours) else "(nothing)"
-        if x != y:
-            raise vsrun.Failed(f"{what}, line {i + 1}:\n  corosync: {x}\n  coronet:  {y}")
-    raise vsrun.Failed(f"{what}: {a!r} and {b!r}")
-
-
-def fine(result):
-    """What a program of ours has seen: the text of a pair of its status and its text. On either
-    daemon it has to get to its end."""
-    status, text = result
-    if status != 0:
-        raise vsrun.Failed(f"it ended with {status}:\n{text}")
-    return text
 
 
 # Each part is a function of one ring that yields what it saw: (what, text) or (what, (status,
@@ -262,19 +241,6 @@ def dies(r):
     r.cluster.kill(1)
     out += p.communicate(timeout=60)[0]
     yield "death of the daemon", (p.returncode, out)
-
-
-def equal(theirs, ours):
-    both = dict(ours)
-    for what, seen in theirs:
-        mine = both.pop(what, "(is not there)")
-        if isinstance(seen, tuple) and isinstance(mine, tuple):
-            same(what, seen[1], mine[1])
-            same(what + ": status", seen[0], mine[0])
-        else:
-            same(what, seen, mine)
-    if both:
-        raise vsrun.Failed(f"only here: {sorted(both)}")
 
 
 PARTS = [("without a daemon", without_daemon, equal), ("keys", keys, equal),

@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Rings with Debian's corosync over knet, and its tools' view of the links.
 
-The rings go through test_corosync_ring.py (one order, large messages, each node killed; nothing
-unexpected in corosync's log) and test_corosync_merge.py (partitions under load). --full runs the
+The rings go through mixed_ring.py (one order, large messages, each node killed; nothing
+unexpected in corosync's log) and mixed_merge.py (partitions under load). --full runs the
 matrix: both mixes, in the clear and with nss and openssl, one link and two. --only selects from the
 matrix, in the short forms.
 """
+
 import itertools
 import os
 import re
@@ -15,9 +16,9 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
+import mixed_merge as merge  # noqa: E402
+import mixed_ring as ring  # noqa: E402
 import netns  # noqa: E402
-import test_corosync_merge as merge  # noqa: E402
-import test_corosync_ring as ring  # noqa: E402
 import vsrun  # noqa: E402
 
 FORMS = (*(netns.Knet(links, crypto) for links in (1, 2) for crypto in (None, "nss", "openssl")),

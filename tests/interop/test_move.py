@@ -17,6 +17,7 @@ After each step all nodes are online for all nodes, and the resource runs once.
 Over multicast a corosync discards a leave that waits when the token comes. If the logs show that
 both other nodes did, they rightly wait for their timeouts: such steps are counted and excused.
 """
+
 import collections
 import os
 import sys
@@ -27,10 +28,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
 import knetfiles  # noqa: E402
 import machines  # noqa: E402
+import mixed_merge as merge  # noqa: E402
 import netns  # noqa: E402
-import test_corosync_merge as merge  # noqa: E402
-import test_pacemaker  # noqa: E402
-import test_quorum  # noqa: E402
+import pacemaker_cluster  # noqa: E402
+import quorum_section  # noqa: E402
 import vscheck  # noqa: E402
 import vsrun  # noqa: E402
 
@@ -59,7 +60,7 @@ class Move:
         new = [self.run.client(nodeid, *args) for args in CLIENTS]
         path = os.path.join(self.run.cluster.dir, f"quorum-{len(self.watches)}-node{nodeid}")
         with open(path, "w", encoding="ascii") as out:
-            self.run.cluster.popen(nodeid, [sys.executable, test_quorum.CALLS, "watch"],
+            self.run.cluster.popen(nodeid, [sys.executable, quorum_section.CALLS, "watch"],
                                    self.run.cluster.nodes[nodeid].kind.load_env(), stdout=out)
         self.watches.append(path)
         for c in new:
@@ -164,8 +165,8 @@ class PacemakerMove(Move):
 
     def __init__(self, run):
         super().__init__(run, pause=0)
-        self.pacemaker = test_pacemaker.Pacemaker([run.kind], existing=run.cluster)
-        test_pacemaker.first_start(self.pacemaker)
+        self.pacemaker = pacemaker_cluster.Pacemaker([run.kind], existing=run.cluster)
+        pacemaker_cluster.first_start(self.pacemaker)
 
     def stop(self, nodeid):
         self.pacemaker.shut_down(nodeid)
@@ -212,7 +213,7 @@ def part(transport):
         corosync, coronet = netns.Corosync(), netns.Coronet.of_build(args.build)
         # Long timeouts: what costs one is an outage, and a busy machine is none.
         with vsrun.Run(args.build, len(NODES), {"token": 8000}, quick=False, seed=args.seed,
-                       kind=corosync, transport=transport, extra=test_quorum.quorum()) as run:
+                       kind=corosync, transport=transport, extra=quorum_section.quorum()) as run:
             run.up()
             move = Move(run, PAUSE[args.full])
             text = move.there_and_back((coronet, corosync) * ROUNDS[args.full])

@@ -18,20 +18,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 import isolate  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
-from test_cmap import fine  # noqa: E402
+from quorum_section import CALLS, quorum  # noqa: E402
+from transcripts import fine  # noqa: E402
 
-CALLS = os.path.join(HERE, "quorumcalls.py")
 TOOL = "corosync-quorumtool"
 QUICK = {"token": 1000, "token_coefficient": 100}
-
-
-def quorum(lines="", device=""):
-    """A quorum section. lines, device: directives, joined by semicolons."""
-    text = "".join(f"\t{line.strip()}\n" for line in lines.split(";") if line)
-    if device:
-        inner = "".join(f"\t\t{line.strip()}\n" for line in device.split(";"))
-        text += f"\tdevice {{\n{inner}\t}}\n"
-    return f"quorum {{\n\tprovider: corosync_votequorum\n{text}}}\n"
 
 
 class Ring:

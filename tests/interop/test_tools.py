@@ -19,7 +19,7 @@ import isolate  # noqa: E402
 import netns  # noqa: E402
 import tool_pairs  # noqa: E402
 import vsrun  # noqa: E402
-from test_cfg import PATIENCE, Ring, compare, until  # noqa: E402
+from cfg_ring import PATIENCE, Ring, compare, until  # noqa: E402
 
 # Joins the groups whose names it is given in hexadecimal, says so, and stays until its input ends.
 JOINER = """

@@ -12,7 +12,7 @@ import sys
 import isolate
 import netns
 import vsrun
-from test_cfg import CALLS, PATIENCE, until
+from cfg_ring import CALLS, PATIENCE, until
 
 TOOLS = ("blackbox", "cfgtool", "cmapctl", "cpgtool", "keygen", "quorumtool")
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"

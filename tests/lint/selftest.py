@@ -84,6 +84,8 @@ CASES = {
         "unbuilt.c:.*bugprone-suspicious-string-compare", "style.py:.*F401",
         "mistyped:.*Incompatible types", "unquoted:.*SC2086", "unused.lua:.*unused variable",
         "the first column is not the list of release", "new files: 8 problems"]),
+    "script_imports.py": (["--root", "{}"], None, [
+        "borrower.py:3: test_lender", "borrower.py:4: test_other", "script imports: 2 problems"]),
     "spdx.py": (["--root", "{}"], None, [
         "free.c: no license line", "mute.h: no paragraph", "terse.h: the first paragraph"]),
     "contracts.py": (["--root", "{}"], None, [

@@ -9,22 +9,15 @@ faults of the short form end well before that, or well after.
 import harness  # noqa: F401
 import faults
 import harms
-import netns
 import rows
 import vsrun
 from checks import expect_equal
 from faults import LONG
 from hosts import ARBITER
 from rows import Row
+from votes import TIE_BREAKER, device
 
 LAST_MAN = "last_man_standing: 1\nwait_for_all: 1"
-TIE_BREAKER = "auto_tie_breaker: 1"
-
-
-def device(algorithm):
-    votes = "votes: 1\n" if algorithm == "ffsplit" else ""
-    return (f"device {{\nmodel: net\n{votes}net {{\nhost: {netns.PREFIX}.{ARBITER}\n"
-            f"algorithm: {algorithm}\ntls: off\n}}\n}}")
 
 
 OPTIONS = [("two_node", 2, "two_node: 1"), ("wait_for_all", 3, "wait_for_all: 1"),

@@ -9,7 +9,7 @@ import faults
 import fenced
 import rows
 import vsrun
-from test_daemons import TIE_BREAKER, device
+from votes import TIE_BREAKER, device
 
 Row = functools.partial(rows.Row, hosts=fenced.Pacemaker)
 

@@ -7,7 +7,7 @@ import signal
 import sys
 import time
 
-from test_dpdk import NODES, PATIENCE
+from guest_ring import NODES, PATIENCE
 from vmtest import Failed
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/replicas"))

@@ -11,8 +11,8 @@ import tempfile
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(TESTS / "integration"), str(TESTS / "integration" / "disk")]
+import disk_site as manual  # noqa: E402
 import isolate  # noqa: E402
-import test_disk_manual as manual  # noqa: E402
 from checks import expect_equal  # noqa: E402
 
 

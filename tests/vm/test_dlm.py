@@ -4,22 +4,11 @@
 kernel's lock manager knows no namespaces, a watchdog, and a control group. Their modules are not
 the machine's to load. What happens there is in dlm.py, watchdog.py and hugetlb.py."""
 
-import os
-import sys
-
 import vmtest
+from vmtest import inside
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 # More than the daemon of hugetlb.py and its client ask for.
 HUGEPAGES = 64
-
-
-def inside(g, script, build):
-    """All that a script of this folder does."""
-    done = g.run([sys.executable, os.path.join(HERE, script), build], timeout=600, check=False)
-    if done.status != 0:
-        raise vmtest.Failed(done.text)
-    return done.text.strip()
 
 
 def main():

@@ -4,7 +4,7 @@
 to load. What happens in the guest is in nbd_mount.py."""
 
 import vmtest
-from test_dlm import inside
+from vmtest import inside
 
 
 def main() -> None:

@@ -10,12 +10,11 @@ import itertools
 import os
 import signal
 
-import test_dpdk
-import vmtest
-from test_dpdk import NODES, PATIENCE
-
+import guest_ring
 import netns
+import vmtest
 from checks import expect
+from guest_ring import NODES, PATIENCE
 
 
 def inside(node):
@@ -26,7 +25,7 @@ def ip(g, node, *commands):
     return "".join(g.run([*inside(node), "ip", *command.split()]).text for command in commands)
 
 
-class Ring(test_dpdk.Ring):
+class Ring(guest_ring.Ring):
     """Each daemon is in the network namespace of its card. devices: by node, for AF_XDP."""
 
     def __init__(self, g, build, name, devices, form="udpu"):

@@ -17,6 +17,8 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 import checks  # noqa: E402
 from checks import EXIT_NOT_RUN as NOT_RUN, Failed, NotRun  # noqa: E402, F401 (for the scripts)
 
+HERE = os.path.dirname(os.path.abspath(__file__))
+
 
 def arguments(doc):
     """Command line of a test."""
@@ -53,3 +55,11 @@ def boot_or_skip(**kw):
 def parts(args, named):
     """Runs the parts [(name, function() -> text)] and exits, as checks.run_parts() does."""
     checks.run_parts(named, args.only, (guest.GuestError,))
+
+
+def inside(g, script, build):
+    """All that a script of this folder does."""
+    done = g.run([sys.executable, os.path.join(HERE, script), build], timeout=600, check=False)
+    if done.status != 0:
+        raise Failed(done.text)
+    return done.text.strip()

@@ -11,11 +11,11 @@ from contextlib import contextmanager
 from functools import partial
 
 import vsrun
+from client_attacks import ATTACKS
 from cpg_load import BENCH, SIZES, THREE, Daemons, Flood, InFlight, finish
 from paths import ROOT
 from results import Figures
 from section import DAEMONS, P50, P99, Ratio, Run, Section, Void
-from test_hostile_client import ATTACKS
 from testbed import Setup, Testbed
 
 IDLE, LOADED = "idle", "after a flood of 64 KB messages"

@@ -6,8 +6,11 @@ import os
 import shutil
 import subprocess
 
+import harness  # noqa: F401
+import nbd_client as nbd
 import netns
 import vsrun
+from checks import expect
 
 NODES = (1, 2, 3)
 
@@ -109,3 +112,27 @@ def part(function, size, start=NODES, **cluster):
                 errors = "".join(disk.errors(node)[-1000:] for node in NODES)
                 raise vsrun.Failed(f"{e}\n{told}{errors}") from e
     return function.__name__.replace("_", " "), run
+
+
+def connect(disk, node, export=b""):
+    return nbd.Client(disk.socket(node), export)
+
+
+def everywhere(disk, offset, data):
+    for node in disk.servers:
+        connect(disk, node, b"readonly").expect(offset, data)
+
+
+def expect_end(disk, node, says):
+    status = disk.servers[node].wait(60)
+    expect(status != 0 and says in disk.errors(node).splitlines()[-1],
+           f"node {node} has ended with {status}, expected {says!r}")
+    disk.kill_servers(node)
+
+
+def start_on(disk, *mount):
+    for node in NODES:
+        os.mkdir(disk.dir(node))
+        disk.cluster.run(node, ["mount", *mount, "none", disk.dir(node)])
+    disk.start(*NODES)
+    return connect(disk, 1)

@@ -18,7 +18,7 @@ import harness
 import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal
-from nbd_disk import NODES, part
+from nbd_disk import NODES, connect, everywhere, expect_end, part, start_on
 
 MIB = 1 << 20
 SIZE = 64 * MIB
@@ -27,24 +27,8 @@ TOTEM = {"token": 3000, "token_coefficient": 0}
 RELEASE_0_3_0 = "d68ae5d6"
 
 
-def connect(disk, node, export=b""):
-    return nbd.Client(disk.socket(node), export)
-
-
-def everywhere(disk, offset, data):
-    for node in disk.servers:
-        connect(disk, node, b"readonly").expect(offset, data)
-
-
 def volume(disk, node):
     return pathlib.Path(disk.dir(node), "volume")
-
-
-def expect_end(disk, node, says):
-    status = disk.servers[node].wait(60)
-    expect(status != 0 and says in disk.errors(node).splitlines()[-1],
-           f"node {node} has ended with {status}, expected {says!r}")
-    disk.kill_servers(node)
 
 
 def cut_off_with_open_write(disk, data):
@@ -226,14 +210,6 @@ def zeroing_keeps_its_space(disk, _args):
         everywhere(disk, 0, bytes(MIB))
         expect_equal("MiB in use", [volume(disk, n).stat().st_blocks >> 11 for n in NODES],
                      [wanted] * 3)
-
-
-def start_on(disk, *mount):
-    for node in NODES:
-        os.mkdir(disk.dir(node))
-        disk.cluster.run(node, ["mount", *mount, "none", disk.dir(node)])
-    disk.start(*NODES)
-    return connect(disk, 1)
 
 
 def trimming_without_holes(disk, _args):

@@ -15,8 +15,7 @@ import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
 from checks import expect
-from nbd_disk import Disk, loop_device, part
-from test_disk_edges import connect, everywhere, expect_end, start_on
+from nbd_disk import Disk, connect, everywhere, expect_end, loop_device, part, start_on
 
 MIB = 1 << 20
 SIZE = 16 * MIB

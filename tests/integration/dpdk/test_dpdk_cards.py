@@ -11,7 +11,7 @@ import sys
 import harness  # noqa: F401
 import netns
 import vsrun
-from test_dpdk import GROUP, MULTICAST, has_dpdk
+from dpdk_ring import GROUP, MULTICAST, has_dpdk
 
 FAMILIES = ("mlx5", "ice", "i40e", "ixgbe", "iavf", "ena", "sfc", "bnxt")
 # Small windows need few buffers, which leaves memory for deep receive queues.

@@ -11,7 +11,7 @@ import sys
 import harness  # noqa: F401
 import netns
 import vsrun
-from test_dpdk import has_dpdk
+from dpdk_ring import has_dpdk
 
 
 def goes_on(run, count=200):

@@ -19,7 +19,7 @@ import isolate
 import netns
 import polltrace
 import vsrun
-from test_dpdk import has_dpdk
+from dpdk_ring import has_dpdk
 
 
 def preload(build):

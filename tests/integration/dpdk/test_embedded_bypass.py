@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """An embedded node with the transport modules: on a virtual device of DPDK, and without an RDMA
-device. The parts are those of test_embedded.py."""
+device. The parts are those of embedded_nodes.py."""
 
 import harness  # noqa: F401
-import test_embedded
+import embedded_nodes
 import vsrun
 
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), test_embedded.BYPASS_PARTS)
+    vsrun.parts(vsrun.arguments(__doc__), embedded_nodes.BYPASS_PARTS)

@@ -9,7 +9,7 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect
-from test_init import ONE_LINK, TWO_LINKS, Folder, ring
+from init_folder import ONE_LINK, TWO_LINKS, Folder, ring
 
 
 def need(args, transport):

@@ -12,16 +12,16 @@ import subprocess
 import sys
 
 import harness  # noqa: F401
+import dpdk_ring
+import failover_run
+import init_folder
 import isolate
 import netns
-import test_dpdk
-import test_failover
-import test_init
 import vsrun
 from checks import expect
-from test_dpdk import counter
+from dpdk_ring import counter
+from xdp_hosts import HERE, bypasses, doctor, exchange, ip, link, pair, says, xdp
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 KEYED = netns.Knet(crypto="openssl")
 # Of DPDK 22.11's driver, all that release 0.4.0 took beside Coronet's XDP program.
 DRIVER_ARGUMENTS = "start_queue=0,queue_count=1,shared_umem=1,busy_budget=0,force_copy=1,iface=eth0"
@@ -60,61 +60,9 @@ __attribute__((section("xdp"))) int all(void *ctx)
 """
 
 
-def xdp(args, device="eth0", own_address=False, **port):
-    kind = netns.CoronetXdp.of_build(args.build)
-    kind.device, kind.bypass, kind.port = device, own_address, port
-    return kind
-
-
-def pair(args, kind, other=None, **how):
-    """Node 1 is of this kind, and node 2 by default on kernel sockets."""
-    return vsrun.Run(args.build, 2, quick=False, seed=args.seed,
-                     kind={1: kind, 2: other or netns.Coronet.of_build(args.build)}, **how)
-
-
-def ip(run, node, *commands):
-    for command in commands:
-        run.cluster.nodes[node].ip(*command.split())
-
-
-def link(run, name="eth0"):
-    return json.loads(run.cluster.run(1, ["ip", "-d", "-j", "link", "show", name]).stdout)[0]
-
-
-def doctor(run):
-    return run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "doctor", "-n", "1",
-                               run.cluster.nodes[1].conf], check=False).stdout
-
-
-def exchange(run, *client):
-    """Forms the ring, and checks the order. Returns node 1's figures."""
-    run.up()
-    for node in run.nodes:
-        run.client(node, "--rate", 1000, *client)
-    run.clients_have(1000, 60)
-    vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.rx_packets") > 500, 60, "node 1 counts little")
-    run.finish()
-    run.verdict(least=1000)
-    return run.figures(1)
-
-
-def bypasses(run, *client):
-    """The ring works, and all but a few of its packets pass the kernel by."""
-    figures = exchange(run, *client)
-    slow, every = figures["dpdk.0.rx_slow_path"], figures["dpdk.0.rx_packets"]
-    expect(slow < every / 4, f"{slow} of {every} packets came through the kernel")
-    return figures
-
-
-def says(run, verdict, text):
-    """Both node 1's log and the doctor have this text."""
-    run.cluster.wait_log(1, re.escape(text))
-    expect(re.search(f"^{verdict} .*{re.escape(text)}", doctor(run), re.M), lambda: doctor(run))
-
-
 def form(transport, family, device="eth0"):
     def part(args):
-        extra = test_dpdk.MULTICAST % test_dpdk.GROUP[family] if transport == "udp" else ""
+        extra = dpdk_ring.MULTICAST % dpdk_ring.GROUP[family] if transport == "udp" else ""
         with pair(args, xdp(args, device), totem={"ip_version": f"ipv{family}"},
                   transport=transport, family=family, extra=extra) as run:
             figures = bypasses(run)
@@ -125,7 +73,7 @@ def form(transport, family, device="eth0"):
             expect(link(run)["promiscuity"] == 0, "the interface is promiscuous")
             if transport == "udp":
                 groups = run.cluster.run(1, ["ip", "maddr"]).stdout
-                expect(test_dpdk.GROUP[family] in groups, f"the kernel reports only {groups}")
+                expect(dpdk_ring.GROUP[family] in groups, f"the kernel reports only {groups}")
             run.stop()
             expect("xdp" not in link(run), "the XDP program outlasts the daemon")
     return part
@@ -151,7 +99,7 @@ def tcp_connection(run, address):
 
 def host_stays(args):
     """Only a report can end the ring here, so the kill also shows that the watcher works."""
-    with pair(args, xdp(args), totem=test_failover.LONG) as run, \
+    with pair(args, xdp(args), totem=failover_run.LONG) as run, \
             tcp_connection(run, run.cluster.nodes[1].addr) as lives:
         ip(run, 1, "link set eth0 promisc on")
         run.up()
@@ -333,8 +281,8 @@ def two_links(args):
 
 def embedded(args):
     """The node is closed and opened again in one process, and then killed."""
-    with multiqueue_pair(args, test_failover.embedded(args, netns.CoronetXdp), 2,
-                         totem=test_failover.LONG) as run:
+    with multiqueue_pair(args, failover_run.embedded(args, netns.CoronetXdp), 2,
+                         totem=failover_run.LONG) as run:
         run.up()
         run.cluster.wait_log(1, "view of right")
         run.cluster.nodes[1].daemon.send_signal(signal.SIGUSR2)
@@ -384,7 +332,7 @@ def obstacles(args):
     a case for the fallback, which would be for good."""
     kind = xdp(args)
     kind.dpdk["fallback"] = "udp"
-    with pair(args, kind, totem=test_failover.LONG) as run:
+    with pair(args, kind, totem=failover_run.LONG) as run:
         ip(run, 1, "addr flush dev eth0", "link set eth0 down",
            f"link set eth0 xdp object {compiled(FIREWALL)} section xdp")
         run.cluster.start()
@@ -402,8 +350,8 @@ def obstacles(args):
 
 
 def init(args):
-    test_init.ring(args, ["--transport", "dpdk", "--device", "eth0", "10.77.0.1", "10.77.0.2"],
-                   ["form: knet", "device: eth0"], xdp(args))
+    init_folder.ring(args, ["--transport", "dpdk", "--device", "eth0", "10.77.0.1", "10.77.0.2"],
+                     ["form: knet", "device: eth0"], xdp(args))
 
 
 PARTS = [("the host keeps its traffic", host_stays),

@@ -10,14 +10,14 @@ from functools import partial
 from unittest import mock
 
 import harness  # noqa: F401
+import dpdk_ring
+import knet_paths
 import netns
-import test_dpdk
-import test_knet_paths
-import test_network_faults
-import test_udp_forms
+import network_faults
+import udp_forms
 import vsrun
 from checks import expect
-from test_network_faults import PATIENT, begin, end, go_on, nft
+from network_faults import PATIENT, begin, end, go_on, nft
 
 KEYED = netns.Knet(crypto="openssl")
 BURSTS = ("--rate", 50, "--min", 12000, "--max", 12000)
@@ -31,7 +31,7 @@ class Daemon(netns.CoronetXdp):
         self.dpdk["memory"] = 128
 
 
-class LinkLocal(test_network_faults.LinkLocal, Daemon):
+class LinkLocal(network_faults.LinkLocal, Daemon):
     pass
 
 
@@ -39,8 +39,8 @@ def lossy_link(args):
     def at_switch(cluster, nodeid, _hook, rule):
         rule = rule.replace('oifname "eth0"', f'iifname "cnv{nodeid}"')
         cluster.nodes[nodeid].rules_apply_outside([], [rule] if rule else [])
-    with mock.patch.object(test_network_faults, "nft", at_switch):
-        return test_network_faults.lossy_link(args)
+    with mock.patch.object(network_faults, "nft", at_switch):
+        return network_faults.lossy_link(args)
 
 
 def batches_lost(args, transport, is_refused):
@@ -58,28 +58,28 @@ def batches_lost(args, transport, is_refused):
         return end(run, ring)
 
 
-def dpdk_ring(transport, family, mixed):
-    return test_dpdk.ring(transport, family, mixed, "block", memory=96, cls=netns.CoronetXdp)
+def loaded_ring(transport, family, mixed):
+    return dpdk_ring.ring(transport, family, mixed, "block", memory=96, cls=netns.CoronetXdp)
 
 
-returns = partial(test_network_faults.interface_returns, cls=LinkLocal)
+returns = partial(network_faults.interface_returns, cls=LinkLocal)
 PARTS = [("knet, batches refused", partial(batches_lost, transport=KEYED, is_refused=True)),
          ("udpu, batches dropped", partial(batches_lost, transport="udpu", is_refused=False)),
-         ("multicast, IPv4, an interface made anew", test_udp_forms.replugged(4)),
-         ("a path narrows", test_knet_paths.path_narrows)]
+         ("multicast, IPv4, an interface made anew", udp_forms.replugged(4)),
+         ("a path narrows", knet_paths.path_narrows)]
 FULL_PARTS = [
     ("udpu, batches refused", partial(batches_lost, transport="udpu", is_refused=True)),
     ("knet, batches dropped", partial(batches_lost, transport=KEYED, is_refused=False)),
-    ("multicast, IPv6, an interface made anew", test_udp_forms.replugged(6)),
+    ("multicast, IPv6, an interface made anew", udp_forms.replugged(6)),
     ("knet, an interface returns", partial(returns, transport=KEYED)),
     ("udpu, an interface returns", partial(returns, transport="udpu")),
     ("a lossy link", lossy_link),
-    ("one link fails", partial(test_knet_paths.one_link_fails, knet=netns.Knet(2, "openssl"))),
-    ("an address comes late", test_knet_paths.address_comes_late),
-    ("partition and kill, jumbo frames", test_udp_forms.form("udp", 4, mtu=9000, netmtu=8800)),
-    ("DPDK's faults, udpu", dpdk_ring("udpu", 4, False)),
-    ("DPDK's faults, multicast beside sockets", dpdk_ring("udp", 6, True)),
-    ("DPDK's faults, knet beside sockets", dpdk_ring(KEYED, 4, True))]
+    ("one link fails", partial(knet_paths.one_link_fails, knet=netns.Knet(2, "openssl"))),
+    ("an address comes late", knet_paths.address_comes_late),
+    ("partition and kill, jumbo frames", udp_forms.form("udp", 4, mtu=9000, netmtu=8800)),
+    ("DPDK's faults, udpu", loaded_ring("udpu", 4, False)),
+    ("DPDK's faults, multicast beside sockets", loaded_ring("udp", 6, True)),
+    ("DPDK's faults, knet beside sockets", loaded_ring(KEYED, 4, True))]
 
 if __name__ == "__main__":
     ARGS = vsrun.arguments(__doc__)

@@ -11,9 +11,9 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect
-from test_dpdk import GROUP, MULTICAST, counter
-from test_network_faults import PATIENT, begin, end, go_on
-from test_xdp import HERE, bypasses, exchange, ip, link, pair, says, xdp
+from dpdk_ring import GROUP, MULTICAST, counter
+from network_faults import PATIENT, begin, end, go_on
+from xdp_hosts import HERE, bypasses, exchange, ip, link, pair, says, xdp
 
 STEADY = ("--rate", 200, "--max", 400)
 BURSTS = ("--rate", 100, "--min", 12000, "--max", 12000)

@@ -11,7 +11,7 @@ import netns
 import vsrun
 from checks import expect_equal as expect
 from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks, private_numbers_beside
-from test_shared_keys import ACCESS, OK
+from keys_ring import ACCESS, OK
 
 
 def read_only(args):

@@ -4,6 +4,7 @@
 
 The suite parity compares the same faults with Corosync, and tests/sim/sim_quorum checks the bounds.
 """
+
 import functools
 import os
 import subprocess
@@ -14,8 +15,7 @@ import findings
 import netns
 import vsrun
 from checks import expect, expect_equal
-from test_failover import ALL, WAIT_S
-from test_quorum_faults import Watched
+from failover_run import ALL, WAIT_S, Watched
 
 CS_ERR_ACCESS = 11
 KEYSCALL = os.path.join(harness.ROOT, "tests", "integration", "keyscall.py")

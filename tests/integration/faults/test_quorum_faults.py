@@ -5,6 +5,7 @@
 Each deadline is several times what the manual gives, and shorter than the timeout or hold-down
 that must not be waited for. tests/sim/sim_quorum checks the exact bounds.
 """
+
 import ctypes
 import os
 import signal
@@ -14,51 +15,11 @@ import time
 import harness  # noqa: F401
 import vsrun
 from checks import expect
-from test_failover import ALL, VOTES, WAIT_S, Run
+from failover_run import ALL, Watched
 
 TOKEN_S = 1.0
 SECOND = {"token": 1000}
-# Less than the second hold-down, which is 8 token timeouts.
-RETURN_S = 6
-NO_QUORUM = "This partition has no quorum."
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
-
-
-class Watched(Run):
-    """A whole cluster with quorum, which notices when a node loses that."""
-
-    def __init__(self, args, totem, nodes=3, option=None, **cluster):
-        super().__init__(args, totem, nodes, **cluster)
-        if option:
-            for i, node in self.cluster.nodes.items():
-                self.cluster.set_conf(i, self.cluster.conf(node).replace(
-                    VOTES, VOTES.replace("}", f"\t{option}: 1\n}}")))
-        self.losses = {}
-
-    def start(self):
-        self.begin(self.nodes)
-        self.has_quorum(self.nodes)
-        self.losses = {i: self.cluster.log_text(i).count(NO_QUORUM) for i in self.nodes}
-
-    def has_quorum(self, members):
-        """Waits until these nodes are a ring, and the last word of each is that it has quorum."""
-        self.reach(members)
-        for i in members:
-            vsrun.wait_for(
-                lambda i=i: self.cluster.log_text(i).rpartition("This partition has ")[2]
-                .startswith("quorum"), WAIT_S, f"node {i} has no quorum in the ring {members}")
-
-    def lost_quorum(self, nodeid):
-        return self.cluster.log_text(nodeid).count(NO_QUORUM) > self.losses[nodeid]
-
-    def expect_quorum_kept(self, nodeids):
-        for i in nodeids:
-            expect(not self.lost_quorum(i), lambda i=i: f"node {i} lost quorum: {self.rings(i)}")
-
-    def returns(self):
-        """Waits for the whole ring, but not for as long as a second hold-down."""
-        vsrun.wait_for(lambda: self.all_rings(1)[-1] == self.nodes, RETURN_S,
-                       lambda: f"the ring is not whole: {self.rings(1)}")
 
 
 def cut_in_steps(args, cut_off, first):

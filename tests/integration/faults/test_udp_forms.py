@@ -3,81 +3,10 @@
 """The forms of the UDP transport between namespaces: unicast and multicast, IPv4 and IPv6, jumbo
 frames; each under load, through a partition and the death of a node."""
 
-import time
-
 import harness  # noqa: F401
 import netns
 import vsrun
-
-MULTICAST = """totem {
-	interface {
-		linknumber: 0
-		mcastaddr: %s
-		mcastport: 5405
-	}
-}
-"""
-GROUP = {4: "239.77.1.1", 6: "ff15::7701"}
-
-
-def form(transport, family, mtu=1500, netmtu=None):
-    """One form: no fault, then a partition, then a node that dies and comes back."""
-    def part(args):
-        totem = {"ip_version": f"ipv{family}"}
-        if netmtu is not None:
-            totem["netmtu"] = netmtu
-        extra = MULTICAST % GROUP[family] if transport == "udp" else ""
-        with vsrun.Run(args.build, 3, totem, quick=not args.full, seed=args.seed,
-                       transport=transport, family=family, mtu=mtu, extra=extra) as run:
-            run.up()
-            for i in run.nodes:
-                run.client(i, "--rate", 200)
-            time.sleep(10 if args.full else 1.5)
-            run.fault()
-            run.cluster.partition([1, 2], [3])
-            run.wait([1, 2])
-            run.wait([3])
-            time.sleep(3 if args.full else 0.5)
-            run.fault()
-            run.cluster.merge()
-            run.wait()
-            run.kill(1)
-            run.wait()
-            time.sleep(3 if args.full else 0.5)
-            run.cluster.start(1)
-            run.client(1, "--rate", 200)
-            run.wait()
-            time.sleep(1)
-            run.finish()
-            text = run.verdict(least=1000)
-            run.stop()
-            return text
-    return part
-
-
-def replugged(family):
-    """An interface is made anew while the ring is idle: its node hears the others again, although
-    it has said nothing itself."""
-    def part(args):
-        with vsrun.Run(args.build, 3, {"ip_version": f"ipv{family}"}, quick=not args.full,
-                       seed=args.seed, transport="udp", family=family,
-                       extra=MULTICAST % GROUP[family]) as run:
-            run.up()
-            for i in run.nodes:
-                run.client(i, "--count", 20, "--await", 3)
-            run.clients_have(60, 60)
-            for same_station in (True, False):
-                run.fault()
-                run.cluster.nodes[2].replug(same_station)
-                time.sleep(1)
-                more = run.client(1, "--count", 50)
-                vsrun.wait_for(lambda c=more: run.clients[1].got() >= c.got() + 60 > 60, 60,
-                               "node 2 does not hear node 1 any more")
-            run.finish()
-            text = run.verdict(least=100)
-            run.stop()
-            return text
-    return part
+from udp_forms import form, replugged
 
 
 class Limited(netns.Coronet):

@@ -9,6 +9,7 @@ beside a client that asks each of them without end (honestcalls.py). Afterwards 
 descriptors and client mappings it had, no more memory, and nothing has appeared in /dev/shm or in
 the runtime directory.
 """
+
 import os
 import subprocess
 import time
@@ -16,9 +17,8 @@ import time
 import harness  # noqa: F401
 import netns
 import vsrun
+from client_attacks import ATTACKS
 
-ATTACKS = ("scribble", "lie", "nonsense", "take-away", "talk-nonsense", "half-way", "come-and-go",
-           "flood", "deaf", "native")
 # On the control plane, whose honest clients are looked at instead.
 CONTROL = ("manage", "manage-half", "cmap", "cmap-scribble", "cmap-talk-nonsense", "quorum",
            "votequorum", "mistakes", "crowd")

@@ -9,13 +9,13 @@ import harness  # noqa: F401
 import layerrun
 import served
 import vsrun
+from certified import Certified
+from chain import Chain
+from checks import expect
 from chromium import Page
 from clusterconf import Knet
-from checks import expect
-from chain import Chain
 from served import Server
-from test_certificates import Certified
-from test_service_load import Load
+from service_load import Load
 
 NAME = "<img src=x onerror=alert(1)>"
 

@@ -17,8 +17,7 @@ import served
 import vsrun
 from checks import expect
 from ledger import Ledgers
-from served import Server
-from test_serve import NAME, NAME_SHOWN, ROOT
+from served import NAME, NAME_SHOWN, ROOT, Server
 
 RULES = os.path.join(ROOT, "apps/coronet/serve/alerts.yml")
 RULE_TESTS = os.path.join(ROOT, "tests/integration/monitoring/alerts_test.yml")

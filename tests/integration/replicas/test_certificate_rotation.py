@@ -9,12 +9,12 @@ import re
 import shutil
 import subprocess
 
-import harness  # noqa: F401
+import harness
 import pki
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
 from checks import expect, expect_equal
-from test_direct import dpdk_on_hugepages
+from dpdk_ring import dpdk_on_hugepages
 
 
 class CertifiedChain(Chain):

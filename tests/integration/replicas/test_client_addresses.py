@@ -15,8 +15,8 @@ import python_programs
 import vsrun
 from chain import PATIENCE, PORT
 from checks import expect_equal
+from commands import Command
 from console import Console
-from test_mirror import Command
 
 NXDOMAIN = b"\x81\x83"  # the flags of such an answer
 

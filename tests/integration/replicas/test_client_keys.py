@@ -14,8 +14,8 @@ import lone_service
 import vsrun
 from chain import PATIENCE
 from checks import expect, expect_equal
-from test_mirror import Command
-from test_service_edges import frame
+from client_frames import frame
+from commands import Command
 
 OPENSSL_CONF = """openssl_conf = init
 [init]

@@ -7,14 +7,15 @@ import functools
 import signal
 
 import harness  # noqa: F401
+import dpdk_ring
 import layerrun
 import netns
-import test_dpdk
 import vsrun
 from checks import expect, expect_equal
 from clusterconf import Knet
+from dpdk_ring import hugepage_settings
+from layer_members import exchange, grown, start
 from layerrun import reaches
-from test_progress import exchange, grown, start
 
 BURST = 80  # fits the smallest socket buffer that a test may be granted
 KEYED = Knet(links=2, crypto="openssl")
@@ -38,10 +39,10 @@ def all_to_all(members):
 
 def transport(args, form, first=netns.Coronet, extra="", family=4):
     """Node 4 has no member."""
-    if first is not netns.Coronet and not test_dpdk.has_dpdk(args.build):
+    if first is not netns.Coronet and not dpdk_ring.has_dpdk(args.build):
         raise vsrun.NotRun("this build has no DPDK")
     kinds = {n: (first if n == 1 else netns.Coronet).of_build(args.build) for n in (1, 2, 3, 4)}
-    extra += test_dpdk.MULTICAST % test_dpdk.GROUP[4] if form == "udp" else ""
+    extra += dpdk_ring.MULTICAST % dpdk_ring.GROUP[4] if form == "udp" else ""
     with vsrun.Run(args.build, nodes=4, kind=kinds, transport=form, extra=extra,
                    family=family) as run:
         run.up()
@@ -56,21 +57,6 @@ def transport(args, form, first=netns.Coronet, extra="", family=4):
         expect_equal("at the node without a member", outside, {})
         run.check_daemons()
         return f"up to {longest} bytes"
-
-
-def hugepage_settings():
-    with open("/proc/meminfo", encoding="ascii") as f:
-        free = next(int(line.split()[1]) for line in f if line.startswith("HugePages_Free"))
-    if free < 160:
-        raise vsrun.NotRun("fewer than 160 hugepages are free")
-    return {"extra": "ipc {\n\thugepages: yes\n}\n"}
-
-
-def dpdk_on_hugepages(args):
-    """Settings for a cluster on DPDK, whose frames and clients' queues are on hugepages."""
-    kind = netns.CoronetDpdk.of_build(args.build)
-    kind.dpdk["hugepages"] = "yes"
-    return {"kind": kind, **hugepage_settings()}
 
 
 def ring_stands_still(args):

@@ -15,37 +15,8 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from ledger import Ledgers
-
-
-def others(g, nodes):
-    return [n for n in g.nodes if n not in nodes]
-
-
-def meanwhile(g, dice, struck, settled):
-    """The time that a fault lasts. A majority that it has spared goes on."""
-    if settled and len(struck) == 1:
-        g.working(*others(g, struck))
-    else:
-        time.sleep(dice.uniform(0, 0.7))
-
-
-def kill(g, dice, nodes, settled):
-    g.kill(*nodes)
-    meanwhile(g, dice, nodes, settled)
-    g.start(*nodes)
-
-
-def kill_hosts(g, dice, nodes, settled):
-    g.cluster.kill(*nodes)
-    kill(g, dice, nodes, settled)
-
-
-def restart_daemons(g, dice, nodes, settled):
-    """The replicas stay, and join again by themselves."""
-    if daemons := [n for n in nodes if n not in g.embedded]:
-        dice.choice((g.cluster.kill, g.cluster.stop))(*daemons)
-        meanwhile(g, dice, daemons, settled)
-        g.start(*daemons)
+from replica_faults import (freeze, freeze_daemons, kill, kill_hosts, meanwhile, others,
+                            restart_daemons)
 
 
 def cut_off(g, dice, nodes, settled):
@@ -53,18 +24,6 @@ def cut_off(g, dice, nodes, settled):
     g.cluster.partition(others(g, nodes))
     meanwhile(g, dice, nodes, settled)
     g.cluster.merge()
-
-
-def freeze(g, dice, nodes, settled):
-    g.freeze(*nodes)
-    meanwhile(g, dice, nodes, settled)
-    g.freeze(*nodes, on=False)
-
-
-def freeze_daemons(g, dice, nodes, settled):
-    g.cluster.pause(*nodes)
-    meanwhile(g, dice, nodes, settled)
-    g.cluster.resume(*nodes)
 
 
 def lose_packets(g, dice, nodes, _settled):

@@ -15,6 +15,7 @@ import harness  # noqa: F401
 import ledger
 import vsrun
 from checks import Failed, expect
+from disk_reliance import relies_on
 from ledger import Ledgers
 
 SECTOR = 512
@@ -57,17 +58,6 @@ def delete_directory(g, node):
 
 
 DAMAGE = (flip_bit, truncate, delete_segment, delete_state, empty, delete_directory)
-
-
-def relies_on(g, node):
-    """The replica is repaired: it forms a majority with one other, from the disks alone."""
-    g.whole()
-    spare = node % 3 + 1
-    g.kill(*g.nodes)
-    g.start(*(n for n in g.nodes if n != spare))
-    g.working(*g.running)
-    g.start(spare)
-    g.whole()
 
 
 def minority(args):

@@ -10,8 +10,8 @@ import harness  # noqa: F401
 import ledger
 import vsrun
 from checks import expect
+from disk_reliance import relies_on
 from ledger import Ledgers
-from test_durable_disks import relies_on
 
 BLOCK = 4096
 

@@ -15,8 +15,8 @@ import harness  # noqa: F401
 import ledger
 import vsrun
 from checks import expect, expect_equal
+from disk_reliance import relies_on
 from ledger import Ledgers
-from test_durable_disks import relies_on
 
 MKFS = {"ext4": ["-b4096", "-m0"], "xfs": [], "btrfs": ["--mixed"]}
 

@@ -5,6 +5,7 @@
 The ring is all but idle beside a direct epoch, so the replicas' own traffic has to reveal a fault.
 No timeout can end the ring. --full plays each fault on each transport.
 """
+
 import functools
 import subprocess
 
@@ -13,20 +14,11 @@ import netns
 import vsrun
 from checks import expect
 from ledger import Ledgers
-from test_network_faults import PATIENT, nft
+from network_faults import PATIENT, nft
+from replica_faults import IS_DATAGRAM, drop
 
 FORMS = {"udpu": "udpu", "knet": netns.Knet(crypto="openssl"), "multicast": "udp"}
 MULTICAST = {"interface": [{"linknumber": 0, "mcastaddr": "239.77.0.1"}]}
-# The magic of a replica's datagram, behind the headers of UDP, of Totem and of a DIRECT packet.
-IS_DATAGRAM = f"@th,{8 * (8 + 13 + 32)},16 0x01d7"
-
-
-def drop(hook, match, *nodes):
-    """The fault of a filter on these nodes."""
-    def fault(cluster):
-        for node in nodes:
-            nft(cluster, node, hook, f"meta l4proto udp {match} drop")
-    return fault
 
 
 def narrow_port(_cluster):

@@ -11,7 +11,7 @@ import lone_service
 import python_programs
 from chain import PATIENCE
 from checks import expect, expect_equal
-from test_mirror import Command
+from commands import Command
 
 
 def write(g, count):

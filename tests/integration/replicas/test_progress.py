@@ -7,45 +7,22 @@ import functools
 import signal
 
 import harness  # noqa: F401
+import dpdk_ring
 import layerrun
 import netns
-import test_dpdk
 import vsrun
 from checks import expect, expect_equal
 from clusterconf import Knet
+from layer_members import exchange, grown, start
 from layerrun import reaches
-
-NODES = (1, 2, 3)
-
-
-def start(args, run, nodes=NODES, embedded=()):
-    members = {n: layerrun.member(args.build, run.cluster, n, embedded=n in embedded)
-               for n in nodes}
-    for m in members.values():
-        reaches(m, members=len(nodes))
-    return members
-
-
-def exchange(members, count):
-    """Each publishes so many records; all get each other's last, and none that is torn or old."""
-    last = {n: int(m.status()["own"]) + count for n, m in members.items()}
-    for m in members.values():
-        m.ask(f"publish {count}")
-    for node, m in members.items():
-        status = reaches(m, **{f"p{n}": last[n] for n in members if n != node})
-        expect_equal(f"wrong records at node {node}", status["wrong"], "0")
-
-
-def grown(run, node, before, name):
-    return run.figures(node)[name] - before[name]
 
 
 def transport(args, form, dpdk=False):
-    if dpdk and not test_dpdk.has_dpdk(args.build):
+    if dpdk and not dpdk_ring.has_dpdk(args.build):
         raise vsrun.NotRun("this build has no DPDK")
     kind = netns.Coronet.of_build(args.build)
     first = netns.CoronetDpdk.of_build(args.build) if dpdk else kind
-    extra = test_dpdk.MULTICAST % test_dpdk.GROUP[4] if form == "udp" else ""
+    extra = dpdk_ring.MULTICAST % dpdk_ring.GROUP[4] if form == "udp" else ""
     with vsrun.Run(args.build, kind={1: first, 2: kind, 3: kind}, transport=form,
                    extra=extra) as run:
         run.up()

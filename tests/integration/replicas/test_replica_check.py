@@ -16,8 +16,8 @@ import vsrun
 from chain import STEADY
 from checks import expect, expect_equal
 from console import Console
+from manual_steps import follow
 from nbd_client import Client
-from test_replica_operations import follow
 
 MIB = 1 << 20
 

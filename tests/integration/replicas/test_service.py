@@ -17,9 +17,9 @@ import netns
 import vsrun
 from chain import PATIENCE, Chain
 from checks import Failed, expect
+from dpdk_ring import hugepage_settings
 from ledger import TOTEM
-from test_direct import hugepage_settings
-from test_durable import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
+from replica_faults import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
 
 
 def cut_off(g, dice, nodes, _settled):

@@ -16,15 +16,11 @@ import served
 import vsrun
 from chain import PATIENCE, PORT, Chain
 from checks import expect, expect_equal
+from client_frames import HEADER, frame
 
 TLS, CLEAR = 1, 2
 HELLO, ATTACH, REQUEST, FOLLOW, PING, WELCOME, ATTACHED, GOODBYE = 1, 2, 3, 5, 6, 32, 33, 42
-HEADER = struct.Struct("=IHHQQQ")
 FILES, OVERFLOW = 128, 3
-
-
-def frame(kind, data=b"", code=0, number=0, serial=0):
-    return HEADER.pack(len(data), kind, code, number, serial, 0) + data
 
 
 def hello(version=1, timeout_ms=1000 * PATIENCE):

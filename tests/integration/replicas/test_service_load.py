@@ -15,7 +15,7 @@ import netns
 import vsrun
 from chain import FIRST_HOST, PATIENCE, PORT, Chain
 from checks import expect, expect_equal
-from console import Console
+from service_load import Load
 
 EXPIRED, MIB = 2, 1 << 20
 HAPROXY = """defaults
@@ -49,28 +49,6 @@ def service(args, **options):
 
 def n_lost(g):
     return sum(cause >= EXPIRED for cause in g.model().ends.values())
-
-
-class Load(Console):
-    """A process of load_client.c, once it is connected."""
-
-    def __init__(self, g, **options):
-        options = {"to": g.addresses(), "key": g.key, "connect_ms": 1000 * PATIENCE,
-                   "timeout_ms": 2000 * PATIENCE, **options}
-        super().__init__("a client", g.cluster.popen(
-            FIRST_HOST, [f"{g.build}/tests/integration/load_client",
-                         *(f"{name}={value}" for name, value in options.items())],
-            text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-        self.next_line("its connect")
-
-    def done(self):
-        """The failed answers, and the most writes between two replies."""
-        return tuple(map(int, self.next_line("its calls").split()[1:]))
-
-    def end(self):
-        """Each session still works."""
-        self.process.stdin.close()
-        expect_equal("the client's status", self.process.wait(PATIENCE), 0)
 
 
 def probe(g, node):

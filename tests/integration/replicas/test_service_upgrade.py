@@ -14,8 +14,8 @@ import served
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
 from checks import expect, expect_equal
-from test_direct import dpdk_on_hugepages
-from test_mirror import Command, replay
+from commands import Command, replay
+from dpdk_ring import dpdk_on_hugepages
 
 OLD, BOTH, NEW = ({"min_version": a, "max_version": b} for a, b in ((1, 1), (1, 2), (2, 2)))
 TIMEOUT = f"--timeout={PATIENCE}"

@@ -7,14 +7,14 @@ import subprocess
 import tempfile
 
 import harness
+import installed
 import isolate
-import test_install
 import tutorial
 import vsrun
 
 
 def follow_page(args):
-    tree = test_install.Tree(args.build)
+    tree = installed.Tree(args.build)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     env = {"PATH": f"{tree.prefix}/bin:{tree.prefix}/sbin:/usr/bin", "LD_LIBRARY_PATH": tree.lib,
            "PKG_CONFIG_PATH": f"{tree.lib}/pkgconfig", "PYTHONDONTWRITEBYTECODE": "1",

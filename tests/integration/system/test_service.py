@@ -17,9 +17,9 @@ import subprocess
 import time
 
 import harness  # noqa: F401
+import installed
 import isolate
 import netns
-import test_install
 import vsrun
 
 # What the units name and a host has.
@@ -63,13 +63,13 @@ class Host:
         units = os.path.join(folder, "units")
         for path in (units, self.told, os.path.join(self.root, "etc/corosync")):
             os.makedirs(path)
-        test_install.make_host(tree, self.root)
-        test_install.run([tree.bin["coronet"], "enable", "--root", self.root])
+        installed.make_host(tree, self.root)
+        installed.run([tree.bin["coronet"], "enable", "--root", self.root])
         shutil.copy("/etc/group", os.path.join(self.root, "etc"))
-        test_install.run(["systemd-sysusers", "--root", self.root,
-                          os.path.join(tree.prefix, "lib/sysusers.d/coronet.conf")])
+        installed.run(["systemd-sysusers", "--root", self.root,
+                       os.path.join(tree.prefix, "lib/sysusers.d/coronet.conf")])
         self._write_units(units)
-        own = f"{self.root}{test_install.ETC}/coronetd.service.d"
+        own = f"{self.root}{installed.ETC}/coronetd.service.d"
         os.mkdir(own)
         with open(os.path.join(own, "start.conf"), "w", encoding="ascii") as f:
             f.write(f"[Service]\nTimeoutStartSec={START_SECONDS}\n"
@@ -77,7 +77,7 @@ class Host:
         with open(os.path.join(self.root, "etc/corosync/corosync.conf"), "w",
                   encoding="ascii") as f:
             f.write(netns.conf_text({1: ADDRESS, 2: PEER}))
-        self.units = ":".join((test_install.ETC, test_install.LOCAL,
+        self.units = ":".join((installed.ETC, installed.LOCAL,
                                os.path.join(tree.prefix, "lib/systemd/system"), units))
         self.cgroup = os.path.join(folder, "groups", os.path.basename(folder))
         self.systemd = None
@@ -87,8 +87,8 @@ class Host:
             with open(os.path.join(units, name + ".target"), "w", encoding="ascii") as f:
                 f.write("[Unit]\nDefaultDependencies=no\n")
         text = PACEMAKER
-        if os.path.exists(test_install.PACEMAKER):
-            with open(test_install.PACEMAKER, encoding="utf-8") as f:
+        if os.path.exists(installed.PACEMAKER):
+            with open(installed.PACEMAKER, encoding="utf-8") as f:
                 text = f.read().split("[Service]")[0]
         with open(os.path.join(units, "pacemaker.service"), "w", encoding="utf-8") as f:
             f.write(f"{text}\n[Service]\nExecStart=/bin/sh -c '"
@@ -99,7 +99,7 @@ class Host:
     def make_cgroup(self):
         """The control group that systemd takes for the root of all. An ordinary user gets none."""
         os.makedirs(os.path.dirname(self.cgroup))
-        test_install.run(["mount", "-t", "cgroup2", "none", os.path.dirname(self.cgroup)])
+        installed.run(["mount", "-t", "cgroup2", "none", os.path.dirname(self.cgroup)])
         os.mkdir(self.cgroup)
 
     def __enter__(self):
@@ -114,7 +114,7 @@ class Host:
             self.systemd.wait()
         for folder, _, _ in os.walk(self.cgroup, topdown=False):
             vsrun.wait_for(lambda f=folder: self._removed(f), 20, f"{folder} is in use")
-        test_install.run(["umount", os.path.dirname(self.cgroup)])
+        installed.run(["umount", os.path.dirname(self.cgroup)])
 
     @staticmethod
     def _removed(folder):
@@ -191,7 +191,7 @@ def service(args):
     if vsrun.sanitized(args.build):
         raise vsrun.NotRun("sanitized libraries do not stand alone")
     folder = isolate.directory()
-    tree = test_install.Tree(args.build)
+    tree = installed.Tree(args.build)
     host = Host(tree, folder)
     try:
         host.make_cgroup()
@@ -199,7 +199,7 @@ def service(args):
         raise vsrun.NotRun(f"systemd needs a control group: {e}") from e
     with host:
         time.sleep(START_SECONDS + 2)
-        test_install.run(["ip", "address", "add", f"{ADDRESS}/24", "dev", "lo"])
+        installed.run(["ip", "address", "add", f"{ADDRESS}/24", "dev", "lo"])
         said = host.wait_for("began", "the service does not start")
         if said != "totem.version (u32) = 2\n":
             raise vsrun.Failed(f"the service does not reach the daemon: {said}")

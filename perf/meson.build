@@ -47,6 +47,11 @@ if dep_verbs.found()
     dependencies: [dep_core, dep_transport])
 endif
 
+# Counts the bytes that any program copies and hashes. A sanitizer would have to be loaded first.
+shared_module('byte-counts', 'byte_counts.c', c_args: '-fno-builtin',
+  override_options: ['b_lto=false', 'b_sanitize=none'],
+  dependencies: meson.get_compiler('c').find_library('dl', required: false))
+
 # Calls of libcmap; perf/compare/compare runs it with either side's library.
 executable('cmap-load', 'compare/cmap_load.c', include_directories: root_inc,
   dependencies: [dep_assert_abort, dep_libcmap])

@@ -6,6 +6,10 @@ foreach name : ['netwire', 'netflow', 'neigh', 'arp', 'igmp', 'linkset',
 endforeach
 test('dpdk_xdp_paths', executable('test_xdp_paths', 'test_xdp_paths.c',
   dependencies: [dep_unit, dep_xdp_interface]), suite: 'unit')
+if has_xdp_program
+  test('dpdk_xdp_filter', executable('test_xdp_filter', 'test_xdp_filter.c', xdp_program,
+    dependencies: [dep_unit, dep_xdp_interface, dep_bpf]), suite: 'unit')
+endif
 
 # The transport itself, over a device that lives in the process. Its headers need DPDK's flags.
 if dep_dpdk.found()

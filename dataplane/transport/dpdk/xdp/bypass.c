@@ -106,6 +106,7 @@ static void write_rule(struct cn_xdp_bypass *b, const struct cn_netwire_self *se
 	/* A packet beyond the MTU is a batch, which only the slow path can cut. */
 	if (b->n_sockets != 0 && !b->loses_redirects) {
 		rule.max_len = CN_MIN(mtu, b->sockets[0]->max_len);
+		rule.takes_fragments = b->sockets[0]->takes_fragments;
 	}
 	if (memcmp(&b->program.shared->rule, &rule, sizeof rule) != 0) {
 		b->program.shared->rule = rule;

@@ -24,6 +24,15 @@ struct vlan_tag {
 	__be16 type;
 };
 
+#define HEADERS_MAX \
+	(ETH_HLEN + sizeof(struct vlan_tag) + sizeof(struct ipv6hdr) + sizeof(struct udphdr))
+
+/**
+ * Set by program.c if the kernel has packets in fragments, and so the helpers that read them. It is
+ * volatile, so that the verifier removes their calls, and not the compiler.
+ */
+const volatile __u32 has_fragments = 0;
+
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
@@ -79,33 +88,66 @@ static __always_inline int is_ring_ipv6(
 	       is_ring(rule, ip->daddr.in6_u.u6_addr32, 4, udp);
 }
 
-SEC("xdp") int coronet_ring(const struct xdp_md *ctx)
+static __always_inline int is_ring_frame(
+	const struct cn_xdp_rule *rule, const struct ethhdr *eth, const void *end)
 {
-	struct cn_xdp_shared *shared = bpf_map_lookup_elem(&shared_map, &(__u32){0});
-	const struct ethhdr *eth = (const void *)(long)ctx->data;
-	const void *end = (const void *)(long)ctx->data_end;
 	const struct vlan_tag *tag = (const void *)(eth + 1);
-	const struct cn_xdp_rule *rule;
-	__u32 queue = ctx->rx_queue_index;
 	const void *ip = tag;
 	__be16 type;
 
-	if (!shared || queue >= CN_XDP_RULE_QUEUES || (const void *)(tag + 1) > end) {
-		return XDP_PASS;
+	if ((const void *)(tag + 1) > end) {
+		return 0;
 	}
-	rule = &shared->rule;
 	/* Most cards strip the tag before XDP runs, so an untagged frame may be of any VLAN. */
 	type = eth->h_proto;
 	if (type == bpf_htons(ETH_P_8021Q) && (bpf_ntohs(tag->tci) & VLAN_ID_MASK) == rule->vlan) {
 		type = tag->type;
 		ip = tag + 1;
 	}
-	if (rule->is_ipv6 ? type == bpf_htons(ETH_P_IPV6) && is_ring_ipv6(rule, ip, end)
-			  : type == bpf_htons(ETH_P_IP) && is_ring_ipv4(rule, ip, end)) {
-		shared->n_matched[queue]++;
-		return (int)bpf_redirect_map(&xsks_map, queue, XDP_PASS);
+	return rule->is_ipv6 ? type == bpf_htons(ETH_P_IPV6) && is_ring_ipv6(rule, ip, end)
+			     : type == bpf_htons(ETH_P_IP) && is_ring_ipv4(rule, ip, end);
+}
+
+/** With jumbo frames mlx5 leaves the linear part empty, and even a short packet in a fragment. */
+static __always_inline int is_ring_in_fragments(const struct cn_xdp_rule *rule, struct xdp_md *ctx)
+{
+	/* The stack takes only aligned loads, so the IP header begins at a multiple of 4. */
+	struct {
+		__u16 unused;
+		__u8 bytes[HEADERS_MAX];
+	} __attribute__((aligned(8))) copy = {0};
+	__u64 len = bpf_xdp_get_buff_len(ctx);
+
+	if (len > HEADERS_MAX) {
+		len = HEADERS_MAX;
 	}
-	return XDP_PASS;
+	/* The verifier must see the bounds on the very register that the helper gets. */
+	__asm__ volatile("" : "+r"(len));
+	return len >= ETH_HLEN && bpf_xdp_load_bytes(ctx, 0, copy.bytes, len) == 0 &&
+	       is_ring_frame(rule, (const void *)copy.bytes, copy.bytes + len);
+}
+
+static __always_inline int is_ring_packet(const struct cn_xdp_rule *rule, struct xdp_md *ctx)
+{
+	const void *data = (const void *)(long)ctx->data;
+	const void *end = (const void *)(long)ctx->data_end;
+
+	if (has_fragments && data + HEADERS_MAX > end && rule->takes_fragments) {
+		return is_ring_in_fragments(rule, ctx);
+	}
+	return is_ring_frame(rule, data, end);
+}
+
+SEC("xdp") int coronet_ring(struct xdp_md *ctx)
+{
+	struct cn_xdp_shared *shared = bpf_map_lookup_elem(&shared_map, &(__u32){0});
+	__u32 queue = ctx->rx_queue_index;
+
+	if (!shared || queue >= CN_XDP_RULE_QUEUES || !is_ring_packet(&shared->rule, ctx)) {
+		return XDP_PASS;
+	}
+	shared->n_matched[queue]++;
+	return (int)bpf_redirect_map(&xsks_map, queue, XDP_PASS);
 }
 
 char program_license[] SEC("license") = "BSD-3-Clause";

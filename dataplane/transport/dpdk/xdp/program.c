@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/dpdk/xdp/program.h"
 
+#include "dataplane/transport/dpdk/xdp/permission.h"
 #include "rings/base/descriptor.h"
 
 #include <bpf/bpf.h>
@@ -34,6 +35,7 @@ static __attribute__((format(printf, 2, 0))) int capture(
 
 static int load(struct cn_xdp_program *p, uint32_t flags)
 {
+	const uint32_t has_fragments = (flags & HAS_FRAGS) != 0;
 	struct bpf_prog_info info = {0};
 	struct bpf_program *program;
 	void *shared;
@@ -44,7 +46,9 @@ static int load(struct cn_xdp_program *p, uint32_t flags)
 		return -ENOMEM;
 	}
 	program = bpf_object__find_program_by_name(p->object, CN_XDP_PROGRAM_NAME);
-	if (bpf_program__set_flags(program, flags) != 0 || bpf_object__load(p->object) != 0) {
+	if (bpf_map__set_initial_value(bpf_object__find_map_by_name(p->object, ".rodata"),
+		    &has_fragments, sizeof has_fragments) != 0 ||
+		bpf_program__set_flags(program, flags) != 0 || bpf_object__load(p->object) != 0) {
 		return -errno;
 	}
 	p->fd = bpf_program__fd(program);
@@ -83,8 +87,7 @@ static int attach(struct cn_xdp_program *p, const struct cn_rtnetlink_link *card
 	return bpf_xdp_attach((int)card->index, p->fd, flags | XDP_FLAGS_DRV_MODE, NULL);
 }
 
-int cn_xdp_program_open(
-	struct cn_xdp_program *p, const struct cn_rtnetlink_link *card, char *why, size_t cap)
+int cn_xdp_program_load(struct cn_xdp_program *p, char *why, size_t cap)
 {
 	/* The application of an embedded node may use libbpf too. */
 	libbpf_print_fn_t before = libbpf_set_print(capture);
@@ -94,19 +97,31 @@ int cn_xdp_program_open(
 		cn_xdp_program_close(p);
 		rc = load(p, 0);
 	}
-	warning[0] = '\0';
+	(void)libbpf_set_print(before);
 	if (rc != 0) {
-		(void)snprintf(why, cap,
-			"the XDP program cannot be loaded (%s): it needs Linux 5.9, and root or "
-			"CAP_BPF and CAP_NET_ADMIN",
-			strerrordesc_np(-rc));
-	} else if ((rc = attach(p, card)) != 0) {
+		cn_xdp_permission_explain(rc, why, cap);
+		cn_xdp_program_close(p);
+	}
+	return rc;
+}
+
+int cn_xdp_program_open(
+	struct cn_xdp_program *p, const struct cn_rtnetlink_link *card, char *why, size_t cap)
+{
+	int rc = cn_xdp_program_load(p, why, cap);
+	libbpf_print_fn_t before;
+
+	if (rc != 0) {
+		return rc;
+	}
+	warning[0] = '\0';
+	before = libbpf_set_print(capture);
+	rc = attach(p, card);
+	(void)libbpf_set_print(before);
+	if (rc != 0) {
 		(void)snprintf(why, cap,
 			"the driver of %s refuses XDP (%s): see `dmesg` and `coronet doctor`",
 			card->name, warning[0] != '\0' ? warning : strerrordesc_np(-rc));
-	}
-	(void)libbpf_set_print(before);
-	if (rc != 0) {
 		cn_xdp_program_close(p);
 		return rc;
 	}

@@ -25,7 +25,15 @@ struct cn_xdp_program {
 };
 
 /**
- * Attaches the program.
+ * The first half of cn_xdp_program_open(): no card has the program yet.
+ *
+ * @return 0; -errno
+ * @role control, or helper
+ */
+CN_MUST_CHECK int cn_xdp_program_load(struct cn_xdp_program *p, char *why, size_t cap);
+
+/**
+ * Loads and attaches the program.
  *
  * @param p    zeroed; stays so on failure
  * @param card its XDP program, which must be none or a dead daemon's, is replaced

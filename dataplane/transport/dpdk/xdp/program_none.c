@@ -4,17 +4,22 @@
  */
 #include "dataplane/transport/dpdk/xdp/program.h"
 
+#include "dataplane/transport/dpdk/xdp/permission.h"
+
 #include <errno.h>
-#include <stdio.h>
+
+int cn_xdp_program_load(struct cn_xdp_program *p, char *why, size_t cap)
+{
+	(void)p;
+	cn_xdp_permission_explain(-ENOTSUP, why, cap);
+	return -ENOTSUP;
+}
 
 int cn_xdp_program_open(
 	struct cn_xdp_program *p, const struct cn_rtnetlink_link *card, char *why, size_t cap)
 {
-	(void)p;
 	(void)card;
-	(void)snprintf(why, cap,
-		"this build has no XDP program: install clang and libbpf, and build again");
-	return -ENOTSUP;
+	return cn_xdp_program_load(p, why, cap);
 }
 
 int cn_xdp_program_redirect(const struct cn_xdp_program *p, uint32_t queue, int fd)

@@ -21,6 +21,8 @@ struct cn_xdp_rule {
 	__u32 is_ipv6;
 	__u32 vlan;    /**< 0: untagged */
 	__u32 max_len; /**< longest IP packet that is redirected [bytes]; 0: none is */
+	/** The sockets take a packet in fragments, which the kernel would otherwise drop. */
+	__u32 takes_fragments;
 };
 
 struct cn_xdp_shared {

@@ -118,6 +118,7 @@ static int bind_queue(struct cn_xsk *s)
 
 		if (rc != -EINVAL) {
 			s->max_len = MULTI_BUFFER_MTU;
+			s->takes_fragments = true;
 			return rc;
 		}
 	}

@@ -45,6 +45,7 @@ struct cn_xsk {
 	struct cn_xsk_conf conf;
 	int fd;           /**< readable while a packet waits */
 	uint32_t max_len; /**< longest IP packet in either direction [bytes] */
+	bool takes_fragments;
 	uint8_t *umem;
 	size_t umem_len;
 	struct cn_xsk_ring rx, fill, tx, completion;

@@ -75,12 +75,11 @@ void cn_doctor_hugepages(struct cn_doctor *x)
 	/* The setting is a total, so it includes the pages that other programs hold. */
 	pages = count_of(x, page_kib, "nr_hugepages") +
 		((want_mib - free_mib + SPARE_MIB) * 1024 + page_kib - 1) / page_kib;
-	cn_doctor_say(x, false,
+	cn_doctor_say(x, !x->p->hugepages_required,
 		"hugepages: %" PRIu64 " MiB free, %" PRIu64
-		" MiB needed: `sysctl vm.nr_hugepages=%" PRIu64 "` (pages of %" PRIu64
-		" MiB), or hugepages=%" PRIu64 " on the kernel command line%s",
-		free_mib, want_mib, pages, page_kib / 1024, pages,
-		x->p->hugepages_required
-			? ""
-			: "; until then normal pages are used, which cost TLB misses");
+		" MiB %s: `sysctl vm.nr_hugepages=%" PRIu64 "` (pages of %" PRIu64
+		" MiB), or hugepages=%" PRIu64 " on the kernel command line",
+		free_mib, want_mib,
+		x->p->hugepages_required ? "needed" : "are optional, and would save TLB misses",
+		pages, page_kib / 1024, pages);
 }

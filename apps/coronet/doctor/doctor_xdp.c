@@ -6,6 +6,7 @@
 
 #include "apps/coronet/doctor/doctor_host.h"
 #include "dataplane/transport/dpdk/device_name.h"
+#include "dataplane/transport/dpdk/xdp/permission.h"
 #include "dataplane/transport/dpdk/xdp/route.h"
 #include "dataplane/transport/socket.h"
 
@@ -24,17 +25,43 @@ static struct cn_addr address_of(const union cn_conf_sockaddr *a)
 	return a->sa.sa_family != AF_UNSPEC ? cn_socket_source(&copy) : (struct cn_addr){0};
 }
 
-static void check_kernel(struct cn_doctor *x, const char *device)
+/** The daemon usually has root's rights, so a refusal to another user says nothing about it. */
+static bool needs_root(int rc)
 {
-	int fd = socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0);
+	return rc == -EPERM && geteuid() != 0;
+}
+
+/** @return false if this host allows no AF_XDP on any card */
+static bool check_kernel(struct cn_doctor *x, const char *device)
+{
+	const int fd = socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0);
+	const int rc = fd < 0 ? -errno : cn_xdp_permission_probe();
+	char why[CN_XDP_WHY_MAX];
 
 	if (fd >= 0) {
 		(void)close(fd);
-	} else if (errno == EAFNOSUPPORT) {
+	}
+	if (rc == 0) {
+		return true;
+	}
+	if (needs_root(rc)) {
+		cn_doctor_say(
+			x, true, "device %s: only root can check that XDP is allowed", device);
+	} else if (fd >= 0) {
+		cn_xdp_permission_explain(rc, why, sizeof why);
+		cn_doctor_say(x, false, "device %s: the ring goes through the kernel, because %s",
+			device, why);
+	} else if (rc == -EAFNOSUPPORT) {
 		cn_doctor_say(x, false,
 			"device %s: this kernel has no AF_XDP: boot one with CONFIG_XDP_SOCKETS",
 			device);
+	} else {
+		cn_doctor_say(x, false,
+			"device %s: no AF_XDP socket can be opened (%s): the daemon needs "
+			"CAP_NET_RAW",
+			device, strerrordesc_np(-rc));
 	}
+	return needs_root(rc);
 }
 
 /** Leaves the command's struct as it is if the driver does not answer. */
@@ -128,20 +155,21 @@ static void check_card(struct cn_doctor *x, const char *device, const struct cn_
 				? ". Under XDP the host loses its receive offloads"
 				: "");
 	}
-	if (!i->card.has_carrier) {
-		cn_doctor_say(x, false,
-			"device %s: %s has no carrier: check its cable and switch port", device,
-			i->card.name);
-	}
 }
 
 static void check_routes(struct cn_doctor *x, const struct cn_conf *c, unsigned link,
 	struct cn_xdp_route_source from)
 {
 	struct cn_rtnetlink_policies policies;
+	const int rc = cn_rtnetlink_policies(&from.port->local, &policies);
 	char why[CN_XDP_WHY_MAX];
 
-	if (cn_rtnetlink_policies(&from.port->local, &policies) != 0) {
+	if (rc == -EPERM && !needs_root(rc)) {
+		cn_doctor_say(x, false,
+			"device %s: the IPsec policies cannot be read: the daemon needs "
+			"CAP_NET_ADMIN",
+			from.port->device);
+	} else if (rc != 0) {
 		cn_doctor_say(x, true, "device %s: only root can check the IPsec policies",
 			from.port->device);
 	}
@@ -174,15 +202,22 @@ static void check_shared_port(struct cn_doctor *x, const struct cn_conf *c, unsi
 		.mtu = p->mtu};
 	char why[CN_XDP_WHY_MAX] = "the kernel's interfaces cannot be read";
 	struct cn_xdp_interface i;
+	const bool has_xdp = check_kernel(x, p->device);
 
-	check_kernel(x, p->device);
 	if (cn_xdp_interface_read(&port, NULL, &i) != 0 ||
 		cn_xdp_interface_check(&i, &port, why, sizeof why) != 0 ||
 		!cn_xdp_interface_is_ready(&i, why, sizeof why)) {
 		cn_doctor_say(x, false, "device %s: %s", p->device, why);
 		return;
 	}
-	check_card(x, p->device, &i);
+	if (has_xdp) {
+		check_card(x, p->device, &i);
+	}
+	if (!i.card.has_carrier) {
+		cn_doctor_say(x, false,
+			"device %s: %s has no carrier: check its cable and switch port", p->device,
+			i.card.name);
+	}
 	if (i.shares_address) {
 		check_routes(
 			x, c, link, (struct cn_xdp_route_source){.port = &port, .interface = &i});

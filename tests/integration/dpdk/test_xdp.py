@@ -141,6 +141,18 @@ def no_net_admin(args):
                run.cluster.log_text(1))
 
 
+def forbidden(args):
+    """Root lacks a capability, as in a container. The doctor names it, and promises no AF_XDP."""
+    with pair(args, xdp(args)) as run:
+        for lacks, cause in (("-bpf,-sys_admin", "CAP_BPF"), ("-net_raw", "CAP_NET_RAW"),
+                             ("-net_admin", "IPsec policies .* CAP_NET_ADMIN")):
+            said = doctor(run, ["setpriv", f"--bounding-set={lacks}"])
+            expect(re.search(f"^FIX .*{cause}", said, re.M), said)
+            expect("AF_XDP on eth0" not in said or lacks == "-net_admin", said)
+        run.cluster.start(1, prefix=["setpriv", "--bounding-set=-bpf,-sys_admin"])
+        run.cluster.wait_log(1, "through the kernel.*CAP_BPF")
+
+
 def own_address(args):
     """The ring has addresses and a VLAN that the kernels do not know, on the hosts' interfaces."""
     kind = xdp(args, "net_af_xdp0,iface=eth0", own_address=True, vlan=12)
@@ -368,6 +380,7 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("64 queues", many_queues),
          ("a container", container),
          ("no CAP_NET_ADMIN", no_net_admin),
+         ("BPF is forbidden", forbidden),
          ("obstacles", obstacles),
          ("a router", router),
          ("two links", two_links),

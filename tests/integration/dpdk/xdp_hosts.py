@@ -35,8 +35,8 @@ def link(run, name="eth0"):
     return json.loads(run.cluster.run(1, ["ip", "-d", "-j", "link", "show", name]).stdout)[0]
 
 
-def doctor(run):
-    return run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "doctor", "-n", "1",
+def doctor(run, prefix=()):
+    return run.cluster.run(1, [*prefix, f"{run.build}/apps/coronet/coronet", "doctor", "-n", "1",
                                run.cluster.nodes[1].conf], check=False).stdout
 
 

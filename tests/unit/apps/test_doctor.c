@@ -286,6 +286,17 @@ static void cn_doctor_examine__hugepages_of_512_mib__counted_and_advised(void **
 	assert_non_null(strstr(said, "512 MiB free"));
 }
 
+static void cn_doctor_examine__optional_hugepages_missing__nothing_to_fix(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "0");
+	p.hugepages_required = false;
+	assert_int_equal(examine(&p), 0);
+	assert_non_null(strstr(said, "are optional"));
+}
+
 static void cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch(void **state)
 {
 	struct cn_doctor_patient p = {.root = root, .rdma = true};
@@ -513,6 +524,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
+		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),

@@ -197,6 +197,10 @@ static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct
 		t->rdma.rx_drop_header++;
 		return false;
 	}
+	if (h.stream == CN_RDMA_STREAM_ORDERED &&
+		cn_packet_classify(buf->data, buf->len) == CN_CLASS_DIRECT) {
+		h.stream = CN_RDMA_STREAM_DIRECT;
+	}
 	return is_fresh(t, p, &h);
 }
 

@@ -210,9 +210,11 @@ bool cn_rdma_seal_accept(struct cn_rdma_replay *r, const struct cn_rdma_header *
 void cn_rdma_seal_expect(
 	struct cn_rdma_replay *r, uint64_t epoch, const uint64_t number[CN_RDMA_STREAM_N])
 {
-	for (uint32_t i = 0; i < CN_RDMA_STREAM_N; i++) {
-		if (epoch != r->epoch || number[i] > r->newest[i]) {
-			r->newest[i] = number[i];
+	for (uint32_t i = 0; i < CN_RDMA_WINDOW_N; i++) {
+		uint64_t last = number[i < CN_RDMA_STREAM_N ? i : CN_RDMA_STREAM_ORDERED];
+
+		if (epoch != r->epoch || last > r->newest[i]) {
+			r->newest[i] = last;
 			r->seen[i] = UINT64_MAX;
 		}
 	}

@@ -34,7 +34,14 @@ enum cn_rdma_stream {
 	CN_RDMA_STREAM_ORDERED, /**< datagrams with ordered frames */
 	CN_RDMA_STREAM_CONTROL, /**< other datagrams, which may have a traffic class of their own */
 	CN_RDMA_STREAM_CONNECTED, /**< messages of all connections */
-	CN_RDMA_STREAM_N
+	CN_RDMA_STREAM_N,
+	/*
+	 * Direct datagrams are CN_RDMA_STREAM_ORDERED on the wire, since older releases take no
+	 * other. A receiver tells them by their content, which the tag covers, and keeps their
+	 * numbers apart.
+	 */
+	CN_RDMA_STREAM_DIRECT = CN_RDMA_STREAM_N,
+	CN_RDMA_WINDOW_N
 };
 
 /** How a message is sealed. */
@@ -59,8 +66,8 @@ struct cn_rdma_header {
 /** Which of a peer's messages have been accepted. Zeroed: none is. */
 struct cn_rdma_replay {
 	uint64_t epoch;
-	uint64_t newest[CN_RDMA_STREAM_N];
-	uint64_t seen[CN_RDMA_STREAM_N]; /**< bit i: number newest - i */
+	uint64_t newest[CN_RDMA_WINDOW_N];
+	uint64_t seen[CN_RDMA_WINDOW_N]; /**< bit i: number newest - i */
 };
 
 /** The sending side. Role data's. */

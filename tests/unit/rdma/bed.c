@@ -9,9 +9,11 @@
 
 #include <cmocka.h>
 
+#include "dataplane/totem/wire.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
+#include "rings/base/packet.h"
 #include "tests/unit/rdma/bed.h"
 
 #include <stdlib.h>
@@ -208,6 +210,19 @@ uint32_t bed_send(uint32_t from, uint32_t to, uint32_t len, uint8_t value)
 	n = bed_ops->tx(b->t, &tx, 1);
 	cn_pool_put(b->pool, f);
 	return n;
+}
+
+struct cn_frame *bed_direct(uint32_t node, uint32_t len, uint8_t value)
+{
+	struct cn_frame *f = cn_pool_alloc(bed[node - 1].pool, len, CN_POOL_NORMAL);
+
+	assert_non_null(f);
+	for (struct cn_frame *p = f; p != NULL; p = p->next) {
+		memset(p->data, value, p->len);
+	}
+	f->data[CN_PACKET_KIND_AT] = CN_PACKET_DIRECT;
+	f->data[CN_PACKET_TYPE_AT] = CN_WIRE_HOLD_CANCEL;
+	return f;
 }
 
 void bed_expect(uint32_t node, uint32_t len, uint8_t value)

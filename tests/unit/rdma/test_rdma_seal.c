@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/totem/wire.h"
 #include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "tests/unit/rdma/bed.h"
@@ -38,6 +39,13 @@ static void record(uint32_t host, bool datagram, uint8_t *data, uint32_t len)
 		m->len = len;
 		memcpy(m->data, data, len);
 	}
+}
+
+/** Records a message, and spoils the one that node 2 gets. */
+static void intercept(uint32_t host, bool datagram, uint8_t *data, uint32_t len)
+{
+	record(host, datagram, data, len);
+	data[len - 1] ^= 1;
 }
 
 /** Gives node 2 the tape again, as from node 1. */
@@ -105,6 +113,38 @@ static void send__any_length__arrives_whole(void **state)
 	for (uint32_t node = 1; node <= 3; node++) {
 		bed_nothing_leaked(node);
 	}
+}
+
+/** Switches queue multicast apart from unicast. */
+static void direct__overtakes_a_burst_of_multicasts__each_is_taken_once(void **state)
+{
+	struct cn_burst b = {.n = 1, .to = {2}, .n_to = 1};
+	struct recorded late;
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	fabric.tap = intercept;
+	assert_int_equal(bed_send(1, CN_TO_ALL, 300, CN_WIRE_MCAST), 1);
+	late = tape.message[0];
+	fabric.tap = NULL;
+	fabric.deaf[1] = true;
+	for (uint32_t i = 0; i < 100; i++) {
+		assert_int_equal(bed_send(1, CN_TO_ALL, 300, CN_WIRE_MCAST), 1);
+	}
+	fabric.tap = record;
+	b.frame[0] = bed_direct(1, 100, VALUE);
+	assert_int_equal(bed_ops->tx_direct(bed[0].t, &b), 1);
+	cn_pool_put(bed[0].pool, b.frame[0]);
+	bed_turn(1);
+	assert_int_equal(bed[1].n_got, 1);
+	bed_clear(2);
+
+	fabric_inject(0, 1, late.data, late.len, true, 1);
+	bed_turn(1);
+	bed_expect(2, 300, CN_WIRE_MCAST);
+	assert_int_equal(bed[1].t->rdma.rx_drop_replay, 0);
+	play();
+	assert_int_equal(bed[1].n_got, 0);
 }
 
 static void send__with_a_cipher__shows_nothing_on_the_wire(void **state)
@@ -438,6 +478,7 @@ static void gcm__recorded_run__is_refused_and_ends_no_agreement(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		CASE(direct__overtakes_a_burst_of_multicasts__each_is_taken_once),
 		CASE(send__any_length__arrives_whole),
 		CASE(send__with_a_cipher__shows_nothing_on_the_wire),
 		CASE(receive__without_a_valid_tag__changes_nothing),

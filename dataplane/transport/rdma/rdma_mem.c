@@ -126,12 +126,22 @@ int cn_rdma_mem_open(
 	return 0;
 }
 
+struct ibv_mr *cn_rdma_mem_region(struct cn_rdma_port *port, const struct cn_arena *a)
+{
+	void *base = cn_arena_base(a);
+	size_t size = cn_arena_size(a);
+	/* A buffer is read only after its completion, so the card may write it in any order. */
+	struct ibv_mr *mr = port->v->mr_open(
+		port->pd, base, size, IBV_ACCESS_LOCAL_WRITE | IBV_ACCESS_RELAXED_ORDERING);
+
+	return mr != NULL ? mr : port->v->mr_open(port->pd, base, size, IBV_ACCESS_LOCAL_WRITE);
+}
+
 int cn_rdma_mem_register(struct cn_rdma_port *port)
 {
 	struct cn_rdma_mem *m = &port->mem;
 
-	port->mr = port->v->mr_open(
-		port->pd, cn_arena_base(m->arena), cn_arena_size(m->arena), IBV_ACCESS_LOCAL_WRITE);
+	port->mr = cn_rdma_mem_region(port, m->arena);
 	if (port->mr == NULL) {
 		return -cn_verbs_error();
 	}

@@ -20,6 +20,9 @@
  */
 CN_MUST_CHECK int cn_rdma_mem_open(
 	struct cn_rdma_port *port, struct cn_pool_conf *pool, char *errbuf, uint32_t errlen);
+/** Registers memory, with relaxed ordering unless the device refuses that. @return NULL: errno is
+ * set. @role helper */
+struct ibv_mr *cn_rdma_mem_region(struct cn_rdma_port *port, const struct cn_arena *a);
 /** Lets the port's device reach the memory. @return 0; -errno. @role helper */
 CN_MUST_CHECK int cn_rdma_mem_register(struct cn_rdma_port *port);
 /** Gives it back; never opened is fine. @role control */

@@ -313,6 +313,25 @@ int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *
 
 /* Its queues. */
 
+/** A queue pair for datagrams to which its own multicasts do not return. NULL: refused */
+static struct ibv_qp *open_without_loopback(struct cn_rdma_port *p, struct ibv_qp_init_attr *a)
+{
+	struct ibv_qp_init_attr_ex ex = {.send_cq = a->send_cq,
+		.recv_cq = a->recv_cq,
+		.srq = a->srq,
+		.cap = a->cap,
+		.qp_type = a->qp_type,
+		.comp_mask = IBV_QP_INIT_ATTR_PD | IBV_QP_INIT_ATTR_CREATE_FLAGS,
+		.pd = p->pd,
+		.create_flags = IBV_QP_CREATE_BLOCK_SELF_MCAST_LB};
+	struct ibv_qp *qp = p->v->qp_open_ex(p->ctx, &ex);
+
+	if (qp != NULL) {
+		a->cap = ex.cap;
+	}
+	return qp;
+}
+
 /**
  * Only trying shows how much a device can send inside a work request. Any refusal may mean "less":
  * bnxt_re leaves errno as it was.
@@ -336,8 +355,11 @@ static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ib
 			a.cap.max_recv_wr = ud ? p->srq_depth : p->rq_depth;
 			a.cap.max_recv_sge = 1;
 		}
-		errno = 0;
-		qp = p->v->qp_open(pd, &a);
+		qp = ud && p->groups ? open_without_loopback(p, &a) : NULL;
+		if (qp == NULL) {
+			errno = 0;
+			qp = p->v->qp_open(pd, &a);
+		}
 		if (qp != NULL) { /* the poll thread shows it */
 			__atomic_store_n(&p->inline_max,
 				CN_MIN(a.cap.max_inline_data, CN_RDMA_INLINE), __ATOMIC_RELAXED);

@@ -138,6 +138,7 @@ const struct cn_verbs cn_verbs_system = {
 	.srq_open = ibv_create_srq,
 	.srq_close = ibv_destroy_srq,
 	.qp_open = ibv_create_qp,
+	.qp_open_ex = ibv_create_qp_ex,
 	.qp_close = ibv_destroy_qp,
 	.qp_modify = ibv_modify_qp,
 	.ah_open = ibv_create_ah,

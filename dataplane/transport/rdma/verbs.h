@@ -64,6 +64,7 @@ struct cn_verbs {
 	struct ibv_srq *(*srq_open)(struct ibv_pd *pd, struct ibv_srq_init_attr *a);
 	int (*srq_close)(struct ibv_srq *s);
 	struct ibv_qp *(*qp_open)(struct ibv_pd *pd, struct ibv_qp_init_attr *a);
+	struct ibv_qp *(*qp_open_ex)(struct ibv_context *c, struct ibv_qp_init_attr_ex *a);
 	int (*qp_close)(struct ibv_qp *qp);
 	int (*qp_modify)(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask);
 	struct ibv_ah *(*ah_open)(struct ibv_pd *pd, struct ibv_ah_attr *a);

@@ -193,11 +193,17 @@ static int pd_close(struct ibv_pd *pd)
 
 static struct ibv_mr *mr_open(struct ibv_pd *pd, void *mem, size_t len, unsigned access)
 {
-	struct ibv_mr *mr = fabric_fails(FABRIC_MR) ? NULL : fabric_make(sizeof *mr);
+	bool relaxed = (access & IBV_ACCESS_RELAXED_ORDERING) != 0;
+	struct ibv_mr *mr;
 
-	(void)access;
+	if (relaxed && (fabric.no_relaxed_ordering || fabric.fail[FABRIC_MR] != 0)) {
+		errno = EINVAL;
+		return NULL;
+	}
+	mr = fabric_fails(FABRIC_MR) ? NULL : fabric_make(sizeof *mr);
 	if (mr != NULL) {
 		*mr = (struct ibv_mr){.pd = pd, .addr = mem, .length = len, .lkey = 7};
+		fabric.last_access = access;
 	}
 	return mr;
 }
@@ -352,6 +358,25 @@ static struct ibv_qp *qp_open(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 	q->inline_max = a->cap.max_inline_data;
 	fabric_qps[i] = q;
 	return &q->qp;
+}
+
+static struct ibv_qp *qp_open_ex(struct ibv_context *c, struct ibv_qp_init_attr_ex *ex)
+{
+	struct ibv_qp_init_attr a = {
+		.send_cq = ex->send_cq, .srq = ex->srq, .cap = ex->cap, .qp_type = ex->qp_type};
+	struct ibv_qp *qp;
+
+	cn_assert(c == ex->pd->context && (ex->comp_mask & IBV_QP_INIT_ATTR_CREATE_FLAGS) != 0);
+	if (!fabric_family->hardware || fabric.must_loop_back || fabric.fail[FABRIC_QP] != 0) {
+		errno = EOPNOTSUPP;
+		return NULL;
+	}
+	qp = qp_open(ex->pd, &a);
+	if (qp != NULL) {
+		CN_CONTAINER_OF(qp, struct fake_qp, qp)->blocks_own =
+			ex->create_flags == IBV_QP_CREATE_BLOCK_SELF_MCAST_LB;
+	}
+	return qp;
 }
 
 static int qp_close(struct ibv_qp *qp)
@@ -613,6 +638,7 @@ static const struct cn_verbs devices = {
 	.srq_open = srq_open,
 	.srq_close = srq_close,
 	.qp_open = qp_open,
+	.qp_open_ex = qp_open_ex,
 	.qp_close = qp_close,
 	.qp_modify = qp_modify,
 	.ah_open = ah_open,

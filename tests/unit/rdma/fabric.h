@@ -28,7 +28,7 @@ enum fabric_call {
 	FABRIC_ESTABLISH,
 	FABRIC_JOIN,
 	FABRIC_PD,
-	FABRIC_MR,
+	FABRIC_MR, /**< counts once for the attempts with and without relaxed ordering */
 	FABRIC_BELL,
 	FABRIC_CQ,
 	FABRIC_CQ_RESIZE,
@@ -67,6 +67,9 @@ struct fabric {
 	bool infiniband;     /**< ports are InfiniBand, and need a global header in every address */
 	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
 	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */
+	bool no_relaxed_ordering; /**< memory with that flag is refused */
+	bool must_loop_back;  /**< so is IBV_QP_CREATE_BLOCK_SELF_MCAST_LB, as without hardware */
+	unsigned last_access; /**< flags of the last memory that was registered */
 	bool dead[FABRIC_HOSTS];        /**< its device is being reset, and makes nothing */
 	uint32_t mac[FABRIC_HOSTS];     /**< address handles keep the one they were made with */
 	uint32_t datagrams_a_tick;      /**< hardware sends so many, and connections pass; 0: all */

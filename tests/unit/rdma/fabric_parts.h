@@ -71,6 +71,7 @@ struct fake_qp {
 	uint32_t peer_host;
 	uint32_t peer_qpn;
 	bool in_group;
+	bool blocks_own; /**< its multicasts do not return to it */
 	uint16_t pkey_index;
 	uint32_t started;
 	struct packet *first;

@@ -183,7 +183,7 @@ static void send_datagram(struct fake_qp *q, const struct packet *p)
 	for (uint32_t i = 0; i < QPS; i++) {
 		struct fake_qp *to = fabric_qps[i];
 		bool meant = to != NULL && to->qp.qp_type == IBV_QPT_UD && receives(to) &&
-			     is_addressed(to, p);
+			     is_addressed(to, p) && !(to == q && q->blocks_own);
 		if (meant && (to == q || (!fabric.cut[q->host] && !fabric.cut[to->host]))) {
 			(void)fabric_receive(to, p, q->host); /* without a buffer it is lost */
 		}

@@ -62,6 +62,7 @@ static void tx__connections__one_and_all(void **state)
 static void tx__multicast__one_datagram_own_copy_dropped(void **state)
 {
 	(void)state;
+	fabric.must_loop_back = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	assert_int_equal(bed_send(1, CN_TO_ALL, 979, 0x33), 1);
 	bed_turn(2);

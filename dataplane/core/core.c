@@ -36,6 +36,8 @@
 #define SLOT_INTERVAL CN_SEC(1)
 /** How often to retry a delivery that waits for room, unless something wakes us. */
 #define BLOCKED_INTERVAL CN_MS(1)
+/** How often to offer frames again while the transport's queue is full. */
+#define FULL_INTERVAL CN_US(50)
 /** Longest sleep: the age of the counters shows whether the loop lives. */
 #define SLEEP_MAX CN_SEC(10)
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
@@ -393,15 +395,21 @@ static uint32_t show_and_flush(struct cn_core *c)
 	return sent;
 }
 
-/** Sends the progress records that are due, and the direct datagrams that are queued. */
-static void send_unordered(struct cn_core *c)
+/** Sends the progress records that are due, and the direct datagrams that are queued. @return 1 if
+ * the clients' datagrams need not wait any longer, which is work for the next step */
+static uint32_t send_unordered(struct cn_core *c)
 {
+	bool held;
+
 	if (c->now >= c->progress_at) {
 		c->progress_at = c->conf.progress.run(c->conf.progress.env, c->now);
 	}
-	if (c->bursts.n != 0) {
-		cn_core_direct_flush(c);
+	if (c->bursts.n == 0) {
+		return 0;
 	}
+	held = c->bursts.held;
+	cn_core_direct_flush(c);
+	return held && !c->bursts.held;
 }
 
 /** Takes the clients' requests. At a parked token their messages leave at once. @return work */
@@ -417,7 +425,7 @@ static uint32_t take_requests(struct cn_core *c)
 	if (c->reads_clock) {
 		c->now = cn_clock_now();
 	}
-	send_unordered(c);
+	work += send_unordered(c);
 	kick(c);
 	return c->n_outbox != 0 ? work + show_and_flush(c) : work;
 }
@@ -476,7 +484,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	received = receive(c);
 	work += received;
 	work += deliver_blocked(c);
-	send_unordered(c);
+	work += send_unordered(c);
 	cn_findings_report(c);
 	work += c->detector != NULL ? cn_detect_run(c, received != 0) : 0;
 	if (work != 0 || c->worked) {
@@ -532,9 +540,10 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 	if (cn_totem_blocked(c->totem)) {
 		at = cn_ns_min(at, c->now + BLOCKED_INTERVAL);
 	}
+	if (c->n_outbox != 0 || c->bursts.held) {
+		at = cn_ns_min(at, c->now + FULL_INTERVAL);
+	}
 	if (c->n_outbox != 0) {
-		at = cn_ns_min(
-			at, c->now + CN_US(50)); /* the transport's buffer drains meanwhile */
 		at = cn_ns_min(at, cn_pacer_deadline(&c->pacer, c->now));
 	}
 	return at;
@@ -615,6 +624,7 @@ void cn_core_close(struct cn_core *c)
 		return;
 	}
 	cn_outbox_drop(c);
+	cn_core_direct_drop(c);
 	free(c->detector);
 	free(c->totem_mem);
 	free(c);

@@ -118,34 +118,35 @@ struct cn_core_conf {
 };
 
 /** Counters of the loop; written by role data. */
-#define CN_CORE_STATS(X)                                                                     \
-	X(steps, "steps of the loop")                                                        \
-	X(busy_steps, "steps that found work")                                               \
-	X(sleeps, "times the poll thread slept")                                             \
-	X(rx_frames, "frames received")                                                      \
-	X(rx_copies, "received frames that were copies from another link")                   \
-	X(tx_frames, "frames sent")                                                          \
-	X(tx_again, "times the transport took less than offered")                            \
-	X(tx_dropped, "frames dropped because of that")                                      \
-	X(tx_paced, "times frames waited for totem.pacing_rate")                             \
-	X(to_control, "frames handed to the control plane")                                  \
-	X(to_control_dropped, "frames dropped because its ring was full")                    \
-	X(flushed, "frames thrown away because they had waited too long")                    \
-	X(progress_tx, "progress records sent, one for each node")                           \
-	X(progress_rx, "new progress records received")                                      \
-	X(progress_known, "progress records received again")                                 \
-	X(progress_stale, "progress records of another ring or membership")                  \
-	X(progress_malformed, "malformed progress records")                                  \
-	X(direct_tx, "direct datagrams to send, one for each node")                          \
-	X(direct_tx_dropped, "direct datagrams and progress records that could not be sent") \
-	X(direct_rx, "direct datagrams given to members")                                    \
-	X(direct_unread, "direct datagrams dropped at a slow reader")                        \
-	X(direct_stale, "direct datagrams of another ring or membership")                    \
-	X(direct_stalls, "times that a member's retransmitted datagrams did not arrive")     \
-	X(direct_malformed, "malformed direct datagrams")                                    \
-	X(handovers, "times the ring was given up")                                          \
-	X(installs, "rings installed")                                                       \
-	X(stalled_percent, "share of the last seconds spent waiting for a CPU")              \
+#define CN_CORE_STATS(X)                                                                      \
+	X(steps, "steps of the loop")                                                         \
+	X(busy_steps, "steps that found work")                                                \
+	X(sleeps, "times the poll thread slept")                                              \
+	X(rx_frames, "frames received")                                                       \
+	X(rx_copies, "received frames that were copies from another link")                    \
+	X(tx_frames, "frames sent")                                                           \
+	X(tx_again, "times the transport took less than offered")                             \
+	X(tx_dropped, "frames dropped because of that")                                       \
+	X(tx_paced, "times frames waited for totem.pacing_rate")                              \
+	X(to_control, "frames handed to the control plane")                                   \
+	X(to_control_dropped, "frames dropped because its ring was full")                     \
+	X(flushed, "frames thrown away because they had waited too long")                     \
+	X(progress_tx, "progress records sent, one for each node")                            \
+	X(progress_rx, "new progress records received")                                       \
+	X(progress_known, "progress records received again")                                  \
+	X(progress_stale, "progress records of another ring or membership")                   \
+	X(progress_malformed, "malformed progress records")                                   \
+	X(direct_tx, "direct datagrams to send, one for each node")                           \
+	X(direct_tx_dropped, "direct datagrams and progress records that could not be sent")  \
+	X(direct_tx_waits, "times that direct datagrams waited for the device or for a node") \
+	X(direct_rx, "direct datagrams given to members")                                     \
+	X(direct_unread, "direct datagrams dropped at a slow reader")                         \
+	X(direct_stale, "direct datagrams of another ring or membership")                     \
+	X(direct_stalls, "times that a member's retransmitted datagrams did not arrive")      \
+	X(direct_malformed, "malformed direct datagrams")                                     \
+	X(handovers, "times the ring was given up")                                           \
+	X(installs, "rings installed")                                                        \
+	X(stalled_percent, "share of the last seconds spent waiting for a CPU")               \
 	X(pauses, "times the loop was not scheduled for a token timeout")
 
 struct cn_core_stats {

@@ -8,9 +8,6 @@
 
 /** IPv6 and UDP [bytes]. */
 #define IP_HEADERS_MAX 48u
-/** A burst leaves when it has about what one send with segmentation offload carries, once knet has
- * sealed it [bytes]. */
-#define BURST_BYTES 60000u
 
 uint32_t cn_core_direct_max(const struct cn_core *c)
 {
@@ -27,24 +24,110 @@ uint32_t cn_core_direct_max(const struct cn_core *c)
 	return packet - CN_WIRE_HEADER_LEN;
 }
 
-static void send_burst(struct cn_core *c, struct cn_burst *b)
+/** Sends the first n frames of a burst, and keeps the rest. */
+static void send_frames(struct cn_core *c, struct cn_burst *b, uint32_t n)
 {
-	if (b->n == 0) {
-		return;
-	}
+	uint32_t left = b->n - n;
+
+	b->n = n;
 	c->stats.direct_tx_dropped +=
-		b->n * b->n_to - c->conf.transport_ops->tx_direct(c->conf.transport, b);
-	while (b->n != 0) {
-		frame_put(c, b->frame[--b->n]);
+		n * b->n_to - c->conf.transport_ops->tx_direct(c->conf.transport, b);
+	for (uint32_t i = n; i != 0;) {
+		frame_put(c, b->frame[--i]);
+	}
+	for (b->n = 0; b->n < left; b->n++) {
+		b->frame[b->n] = b->frame[n + b->n];
+	}
+}
+
+/** @return the node's entry, or the place behind the last */
+static struct cn_core_full *find_full(struct cn_core_bursts *all, uint32_t node)
+{
+	struct cn_core_full *f = all->full;
+
+	while (f < all->full + all->n_full && f->node != node) {
+		f++;
+	}
+	return f;
+}
+
+/** @return how many frames of a burst need not wait for this node */
+static uint32_t room_for(struct cn_core *c, const struct cn_burst *b, uint32_t node)
+{
+	struct cn_core_bursts *all = &c->bursts;
+	struct cn_room room = c->conf.transport_ops->direct_room(c->conf.transport, b, node);
+	struct cn_core_full *f = find_full(all, node);
+	bool is_new = f == all->full + all->n_full;
+
+	if (room.n != 0) {
+		if (!is_new) {
+			*f = all->full[--all->n_full];
+		}
+		return room.n;
+	}
+	if (is_new) {
+		/* Only nodes that were removed can have filled the table. */
+		f = all->n_full < CN_NODES_MAX ? &all->full[all->n_full++] : all->full;
+		*f = (struct cn_core_full){.node = node, .since = c->now, .own_since = CN_NEVER};
+	}
+	if (!room.device) {
+		f->own_since = cn_ns_min(f->own_since, c->now);
+	}
+	return c->now - f->since >= CN_CORE_DEVICE_WAIT ||
+			       c->now - cn_ns_min(f->own_since, c->now) >= CN_CORE_NODE_WAIT
+		       ? b->n
+		       : 0;
+}
+
+/** @return false: some frames are left, for lack of room */
+static bool send_burst(struct cn_core *c, struct cn_burst *b)
+{
+	uint32_t n = b->n;
+
+	for (uint32_t i = 0; i < b->n_to && c->conf.transport_ops->direct_room != NULL; i++) {
+		uint32_t room = room_for(c, b, b->to[i]);
+
+		n = CN_MIN(n, room);
+	}
+	if (n != 0) {
+		send_frames(c, b, n);
+	}
+	return b->n == 0;
+}
+
+static void remove_first(struct cn_core_bursts *all, uint32_t n)
+{
+	all->n -= n;
+	if (n != 0 && all->n != 0) {
+		memmove(all->burst, all->burst + n, all->n * sizeof *all->burst);
 	}
 }
 
 void cn_core_direct_flush(struct cn_core *c)
 {
-	for (uint32_t i = 0; i < c->bursts.n; i++) {
-		send_burst(c, &c->bursts.burst[i]);
+	struct cn_core_bursts *all = &c->bursts;
+	uint32_t n = 0;
+
+	while (n < all->n && send_burst(c, &all->burst[n])) {
+		n++;
 	}
-	c->bursts.n = 0;
+	remove_first(all, n);
+	c->stats.direct_tx_waits += all->n != 0 && !all->held;
+	all->held = all->n != 0;
+}
+
+void cn_core_direct_drop(struct cn_core *c)
+{
+	for (struct cn_burst *b = c->bursts.burst; c->bursts.n != 0; c->bursts.n--, b++) {
+		while (b->n != 0) {
+			frame_put(c, b->frame[--b->n]);
+		}
+	}
+}
+
+bool cn_core_direct_has_room(const struct cn_core *c)
+{
+	return !c->bursts.held;
 }
 
 static bool overlaps(const struct cn_burst *b, const uint32_t *to, uint32_t n)
@@ -59,36 +142,56 @@ static bool overlaps(const struct cn_burst *b, const uint32_t *to, uint32_t n)
 	return false;
 }
 
-static struct cn_burst *burst_for(struct cn_core *c, const uint32_t *to, uint32_t n)
+static void begin_burst(struct cn_burst *b, const uint32_t *to, uint32_t n)
+{
+	b->n = 0;
+	b->n_to = n;
+	b->bytes = 0;
+	memcpy(b->to, to, n * sizeof *to);
+}
+
+/** Only the last burst that has one of the nodes may take the frame, which keeps their order. */
+static struct cn_burst *burst_for(struct cn_core *c, const uint32_t *to, uint32_t n, uint32_t len)
 {
 	struct cn_core_bursts *all = &c->bursts;
-	bool must_flush = all->n == CN_CORE_BURSTS;
-	struct cn_burst *b;
+	struct cn_burst *b = all->burst + all->n;
 
-	for (b = all->burst; b < all->burst + all->n; b++) {
-		if (b->n_to == n && memcmp(b->to, to, n * sizeof *to) == 0) {
-			return b;
-		}
-		must_flush = must_flush || overlaps(b, to, n);
+	while (b != all->burst && !overlaps(b - 1, to, n)) {
+		b--;
 	}
-	if (must_flush) {
+	if (b != all->burst && b[-1].n_to == n && memcmp(b[-1].to, to, n * sizeof *to) == 0 &&
+		b[-1].n < CN_BURST_FRAMES && b[-1].bytes + len <= CN_BURST_BYTES) {
+		return b - 1;
+	}
+	if (b != all->burst || all->n >= CN_CORE_BURSTS) {
 		cn_core_direct_flush(c);
 	}
+	if (all->n == CN_ARRAY_LEN(all->burst)) {
+		send_frames(c, all->burst, all->burst->n);
+		remove_first(all, 1);
+	}
 	b = &all->burst[all->n++];
-	b->n_to = n;
-	memcpy(b->to, to, n * sizeof *to);
+	begin_burst(b, to, n);
 	return b;
+}
+
+static void add(struct cn_burst *b, struct cn_frame *f)
+{
+	b->frame[b->n++] = f;
+	b->bytes += f->total;
 }
 
 void cn_core_direct_queue(struct cn_core *c, struct cn_frame *f, const uint32_t *to, uint32_t n)
 {
-	struct cn_burst *b = burst_for(c, to, n);
+	struct cn_burst alone;
 
-	cn_dassert(f->next == NULL);
-	b->frame[b->n++] = f;
-	if (b->n == CN_BURST_FRAMES || (b->n + 1) * f->total > BURST_BYTES) {
-		send_burst(c, b);
+	if (!c->bursts.held) {
+		add(burst_for(c, to, n, f->total), f);
+		return;
 	}
+	begin_burst(&alone, to, n);
+	add(&alone, f);
+	send_frames(c, &alone, 1);
 }
 
 void cn_core_direct_send(
@@ -116,7 +219,7 @@ void cn_core_direct_send(
 	for (uint32_t i = 0; CN_UNLIKELY(f->total > c->split_above) && i < n; i++) {
 		cn_path_mtu_split(c->detector, f, to[i], true);
 	}
-	cn_core_direct_queue(c, f, to, n);
+	add(burst_for(c, to, n, f->total), f);
 }
 
 void cn_core_direct_stalled(struct cn_core *c, uint32_t node)

@@ -2,7 +2,11 @@
 /*
  * The poll core's side of direct datagrams: their common header, and the bursts in which they and
  * progress records reach the transport. Neither passes the ordering core or its transmit queue, so
- * both flow whoever owns the ring. Nothing is kept beyond the step that queues it.
+ * both flow whoever owns the ring.
+ *
+ * A burst for which the transport has no room is held, and further datagrams wait in their clients'
+ * queues. That delays other nodes too, so the wait is short if only one node's queue is full: that
+ * node then loses what does not fit, until its queue takes a whole burst again.
  */
 #ifndef CN_CORE_DIRECT_H
 #define CN_CORE_DIRECT_H
@@ -13,6 +17,10 @@
 
 /** Sets of nodes for which frames are collected side by side. */
 #define CN_CORE_BURSTS 4u
+/** Longest wait for the queue of one node, while others have room. */
+#define CN_CORE_NODE_WAIT CN_MS(2)
+/** Longest wait for a device that takes nothing. */
+#define CN_CORE_DEVICE_WAIT CN_MS(250)
 
 struct cn_core;
 
@@ -23,14 +31,26 @@ struct cn_core_direct {
 		void *env, const struct cn_frame *body, uint32_t node, bool foreign);
 };
 
-/** Frames that wait for cn_core_direct_flush(). No node is in two bursts, which keeps its order. */
+/** Frames that wait for cn_core_direct_flush(). They leave in this order. */
 struct cn_core_bursts {
 	uint32_t n;
-	struct cn_burst burst[CN_CORE_BURSTS];
+	bool held; /**< the transport had no room for the first */
+	uint32_t n_full;
+	/** The second half is for the rest of a request during which one was held. */
+	struct cn_burst burst[2 * CN_CORE_BURSTS];
+	/** [n_full] Nodes for which there has been no room, and since when. */
+	struct cn_core_full {
+		uint32_t node;
+		cn_ns since;
+		cn_ns own_since; /**< for a cause other than the device; CN_NEVER: none */
+	} full[CN_NODES_MAX];
 };
 
 /** @return the longest body that every path carries in one packet now [bytes]. @role data */
 uint32_t cn_core_direct_max(const struct cn_core *c);
+
+/** @return false: a burst is held, and clients are to keep their datagrams. @role data */
+bool cn_core_direct_has_room(const struct cn_core *c);
 
 /**
  * Queues a DIRECT packet.
@@ -42,7 +62,8 @@ uint32_t cn_core_direct_max(const struct cn_core *c);
 void cn_core_direct_send(
 	struct cn_core *c, const struct cn_out *body, const uint32_t *to, uint32_t n);
 
-/** Queues a frame for the other nodes to[n], and takes the caller's reference. @role data */
+/** Queues a progress record for the other nodes to[n], and takes the caller's reference. It passes
+ * a burst that is held. @role data */
 void cn_core_direct_queue(struct cn_core *c, struct cn_frame *f, const uint32_t *to, uint32_t n);
 
 /**
@@ -54,8 +75,11 @@ void cn_core_direct_queue(struct cn_core *c, struct cn_frame *f, const uint32_t 
  */
 void cn_core_direct_stalled(struct cn_core *c, uint32_t node);
 
-/** Sends what is queued. @role data */
+/** Sends what is queued, up to a burst that has to be held. @role data */
 void cn_core_direct_flush(struct cn_core *c);
+
+/** Gives back the frames that are queued. @role control, at the end */
+void cn_core_direct_drop(struct cn_core *c);
 
 /** Hands a DIRECT packet to the module, and counts it. The frame stays the caller's. @role data */
 void cn_core_direct_receive(struct cn_core *c, const struct cn_frame *f);

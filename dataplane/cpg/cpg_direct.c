@@ -91,6 +91,9 @@ enum cn_take cn_cpg_direct_send(
 		e->direct.link.stalled(e->direct.link.env, node);
 		return CN_TAKE_DONE;
 	}
+	if (!e->direct.link.has_room(e->direct.link.env)) {
+		return CN_TAKE_WAIT;
+	}
 	cn_cpg_progress_note_datagram(c->group);
 	transmit(e, c, r->body + sizeof ring, r->flags,
 		(struct cn_out){.body = r->body + data_at, .body_len = r->len - data_at});

@@ -27,7 +27,8 @@ extern const struct cn_engine_direct cn_cpg_direct_ops;
  * Handles CN_REQ_NATIVE_DIRECT. A datagram of an earlier ring is dropped, and a receiver that has
  * left is passed over.
  *
- * @return CN_TAKE_DONE; CN_TAKE_BAD: truncated, too long, or for too many
+ * @return CN_TAKE_DONE; CN_TAKE_WAIT: the device's queue is full; CN_TAKE_BAD: truncated, too
+ *   long, or for too many
  * @role data
  */
 enum cn_take cn_cpg_direct_send(

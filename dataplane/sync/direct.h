@@ -15,6 +15,8 @@ struct cn_direct_link {
 	void *env;
 	/** @return the longest body of a packet [bytes] */
 	uint32_t (*longest)(void *env);
+	/** @return false: earlier packets wait for the device, and so must the next */
+	bool (*has_room)(void *env);
 	/** Sends a DIRECT packet to the other nodes to[n], or to this one alone. It may be lost. */
 	void (*send)(void *env, const struct cn_out *body, const uint32_t *to, uint32_t n);
 	/** A member's retransmits do not reach this node, which may be any number. */

@@ -5,10 +5,13 @@
 #include "rings/base/clock.h"
 
 #include <errno.h>
+#include <linux/sock_diag.h>
 #include <unistd.h>
 
 /** Nobody sends from there (RFC 863). */
 #define PORT_DISCARD 9
+/** Most that knet and a cipher add to a frame [bytes]. */
+#define WRAPPING 160u
 
 void cn_direct_sockets_init(struct cn_direct_sockets *s, unsigned ifindex, uint8_t dscp)
 {
@@ -53,17 +56,24 @@ static int open_beside(const struct cn_direct_sockets *s, int ring_fd)
 	return fd;
 }
 
+/** @return the place of a node's socket; s->n: it has none yet */
+static uint32_t place_of(const struct cn_direct_sockets *s, uint32_t node)
+{
+	uint32_t i = 0;
+
+	while (i < s->n && s->open[i].node != node) {
+		i++;
+	}
+	return i < CN_DIRECT_SOCKETS ? i : node % CN_DIRECT_SOCKETS;
+}
+
 static int socket_for(struct cn_direct_sockets *s, const struct cn_direct_target *to)
 {
+	uint32_t i = place_of(s, to->node);
 	int fd;
 
-	for (uint32_t i = 0; i < s->n; i++) {
-		if (s->open[i].node == to->node) {
-			return s->open[i].fd;
-		}
-	}
-	if (s->n == CN_DIRECT_SOCKETS) {
-		return s->open[to->node % CN_DIRECT_SOCKETS].fd;
+	if (i < s->n) {
+		return s->open[i].fd;
 	}
 	fd = open_beside(s, to->ring_fd);
 	if (fd < 0) {
@@ -73,8 +83,57 @@ static int socket_for(struct cn_direct_sockets *s, const struct cn_direct_target
 	(void)cn_socket_option(fd, SOL_SOCKET, SO_PRIORITY, 0);
 	(void)cn_socket_send_buffer(fd, CN_DIRECT_SOCKET_BUF, 0);
 	s->open[s->n].node = to->node;
+	s->open[s->n].credit = 0;
 	s->open[s->n++].fd = fd;
 	return fd;
+}
+
+/** @return most that the kernel charges to a socket for a burst [bytes] */
+static uint32_t charge_of(const struct cn_burst *b, bool segments)
+{
+	uint32_t charge = 0;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		uint32_t len = b->frame[i]->len;
+		bool joins = segments && i != 0 && len == b->frame[i - 1]->len;
+
+		/* A packet of its own has a descriptor, and a buffer that is a power of two. */
+		charge += joins ? len + WRAPPING : 2 * len + 1024;
+	}
+	return charge;
+}
+
+/** Renews a socket's credit. @return false: it holds nothing, or the kernel does not tell */
+static bool is_busy(struct cn_direct_sockets *s, uint32_t i)
+{
+	uint32_t v[SK_MEMINFO_VARS] = {0};
+
+	(void)getsockopt(s->open[i].fd, SOL_SOCKET, SO_MEMINFO, v, &(socklen_t){sizeof v});
+	s->open[i].credit =
+		v[SK_MEMINFO_SNDBUF] - CN_MIN(v[SK_MEMINFO_SNDBUF], v[SK_MEMINFO_WMEM_ALLOC]);
+	return v[SK_MEMINFO_WMEM_ALLOC] != 0;
+}
+
+struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct cn_burst *b,
+	uint32_t node, const struct cn_offload *offload)
+{
+	uint32_t need = charge_of(b, offload->state == CN_OFFLOAD_ON) + CN_BURST_SPARE * 1024;
+	uint32_t at = place_of(s, node);
+	bool device = s->n > 1;
+
+	if (at == s->n) {
+		return (struct cn_room){.n = b->n};
+	}
+	if (s->open[at].credit >= need || !is_busy(s, at) || s->open[at].credit >= need) {
+		/* A queueing discipline may cut a send into its packets, which raises the charge.
+		 */
+		s->open[at].credit -= CN_MIN(s->open[at].credit, charge_of(b, false));
+		return (struct cn_room){.n = b->n};
+	}
+	for (uint32_t i = 0; i < s->n && device; i++) {
+		device = i == at || is_busy(s, i);
+	}
+	return (struct cn_room){.device = device};
 }
 
 /** @return how many of d[n] one send can carry: only its last segment may be shorter */

@@ -11,6 +11,7 @@
 
 #include "dataplane/transport/offload.h"
 #include "dataplane/transport/socket.h"
+#include "dataplane/transport/transport_tx.h"
 
 /** Most sockets of one local address; further destinations share them. */
 #define CN_DIRECT_SOCKETS 16u
@@ -28,6 +29,7 @@ struct cn_direct_sockets {
 	struct {
 		uint32_t node;
 		int fd;
+		uint32_t credit; /**< at least so much of its buffer is free [bytes] */
 	} open[CN_DIRECT_SOCKETS];
 };
 
@@ -44,6 +46,16 @@ void cn_direct_sockets_init(struct cn_direct_sockets *s, unsigned ifindex, uint8
 
 /** Closes those that are open. @role owner */
 void cn_direct_sockets_close(struct cn_direct_sockets *s);
+
+/**
+ * As direct_room(). A full socket is the device's fault if there are others, and none is empty.
+ * Asks the kernel only when the buffer may be full.
+ *
+ * @return as there
+ * @role owner
+ */
+struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct cn_burst *b,
+	uint32_t node, const struct cn_offload *offload);
 
 /**
  * Sends datagrams in order, up to the first that the kernel does not take.

@@ -142,19 +142,20 @@ struct cn_transport_ops {
 	 *
 	 * @param tx [n]. n = 0: what was not taken will not be offered again
 	 * @return how many were dealt with; the rest could not be taken now (buffer full) and is
-	 * the caller's to offer again. A frame that cannot be sent at all counts as dealt with.
-	 * @role data
+	 * the caller's to offer again. A frame that can never be sent is dealt with. @role data
 	 */
 	uint32_t (*tx)(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 
 	/**
 	 * Sends a burst at once, past whatever tx() has left. A node whose queue is full loses its
-	 * frames, so it delays no other node and leaves tx() its space. The frames are lent.
+	 * frames, so it leaves tx() its space. The frames are lent.
 	 *
-	 * @return frames that were sent, counted once for each node
-	 * @role data
+	 * @return frames that were sent, counted once for each node. @role data
 	 */
 	uint32_t (*tx_direct)(struct cn_transport *t, const struct cn_burst *b);
+	/** @return what tx_direct() takes for a node of the burst. NULL: all. @role data */
+	struct cn_room (*direct_room)(
+		struct cn_transport *t, const struct cn_burst *b, uint32_t to);
 
 	/**
 	 * Receives what is there. Each frame is the caller's. A datagram whose first piece would be

@@ -72,6 +72,7 @@ struct cn_client {
 	uint32_t refused;     /**< of them, those that say "try again" */
 	uint32_t holds;       /**< times that a request had to wait */
 	bool waiting;         /**< the request at `scan` cannot be looked at now */
+	bool direct_waiting;  /**< nor can the first of the direct queue */
 	bool held;            /**< its service holds its messages back */
 	bool no_backpressure; /**< it slows no sender */
 	enum cn_lag lag;

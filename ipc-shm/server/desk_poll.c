@@ -331,7 +331,7 @@ bool cn_desk_arm(void *desk)
 	}
 	CN_LIST_FOREACH (struct cn_client, c, &d->hot, hot) {
 		cn_wake_arm(&c->doorbell);
-		if (cn_intake_more(c) || cn_intake_more_direct(c)) {
+		if (cn_intake_more(c) || (cn_intake_more_direct(c) && !c->direct_waiting)) {
 			return false;
 		}
 	}

@@ -191,19 +191,28 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 
 int cn_intake_direct(struct cn_client *c, uint32_t max)
 {
-	uint64_t cursor = cn_spsc_var_released(&c->direct);
+	uint64_t done = cn_spsc_var_released(&c->direct);
+	uint64_t cursor = done;
 	struct cn_spsc_var_rec rec;
 	uint32_t n = 0;
 	int got = 0;
 
 	for (; n < max && (got = cn_spsc_var_next(&c->direct, &cursor, &rec)) > 0; n++) {
 		struct cn_request req = request_of(&rec);
+		enum cn_take take =
+			req.type == CN_REQ_NATIVE_DIRECT || req.type == CN_REQ_NATIVE_PROGRESS
+				? c->ops->request(c->svc, c, &req)
+				: CN_TAKE_BAD;
 
-		if ((req.type != CN_REQ_NATIVE_DIRECT && req.type != CN_REQ_NATIVE_PROGRESS) ||
-			c->ops->request(c->svc, c, &req) != CN_TAKE_DONE) {
+		c->direct_waiting = take == CN_TAKE_WAIT;
+		if (c->direct_waiting) {
+			break;
+		}
+		if (take != CN_TAKE_DONE) {
 			return -EPROTO;
 		}
+		done = cursor;
 	}
-	cn_spsc_var_release(&c->direct, cursor);
+	cn_spsc_var_release(&c->direct, done);
 	return got < 0 ? got : (int)n;
 }

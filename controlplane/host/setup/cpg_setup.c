@@ -49,6 +49,11 @@ static uint32_t longest_datagram(void *env)
 	return cn_core_direct_max(*(struct cn_core **)env);
 }
 
+static bool has_room(void *env)
+{
+	return cn_core_direct_has_room(*(struct cn_core **)env);
+}
+
 static void send_datagram(void *env, const struct cn_out *body, const uint32_t *to, uint32_t n)
 {
 	cn_core_direct_send(*(struct cn_core **)env, body, to, n);
@@ -69,6 +74,7 @@ struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct
 	}
 	ops->attach(cpg->e, &(struct cn_direct_link){.env = core,
 				    .longest = longest_datagram,
+				    .has_room = has_room,
 				    .send = send_datagram,
 				    .stalled = datagrams_stalled});
 	return (struct cn_core_direct){.env = cpg->e, .packet = ops->packet};

@@ -346,6 +346,14 @@ static uint32_t dpdk_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 	return sent;
 }
 
+static struct cn_room dpdk_direct_room(
+	struct cn_transport *t, const struct cn_burst *b, uint32_t to)
+{
+	return cn_trunk_direct_room(t, b,
+		t->knet != NULL ? cn_knet_links_to(t->knet->endpoint, to)
+				: cn_trunk_direct_mask(t));
+}
+
 /* Receiving. */
 
 /** Ordinary threads have no store of mbufs of their own unless DPDK knows them. */
@@ -577,6 +585,7 @@ static const struct cn_transport_ops ops = {
 	.listed_set = set_listed,
 	.tx = dpdk_tx,
 	.tx_direct = dpdk_tx_direct,
+	.direct_room = dpdk_direct_room,
 	.rx = dpdk_rx,
 	.discard = dpdk_discard,
 	.check = dpdk_check,

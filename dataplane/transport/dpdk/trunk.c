@@ -251,9 +251,33 @@ static uint32_t send_direct(
 	return sent;
 }
 
+uint32_t cn_trunk_direct_mask(struct cn_transport *t)
+{
+	return is_single(t) ? 1 : cn_linkset_mask(&t->trunk.links, false);
+}
+
+struct cn_room cn_trunk_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t mask)
+{
+	uint32_t most = 0;
+	bool up = false;
+
+	for (struct cn_dpdk_port *p = t->port; p < t->port + t->dpdk.n_ports; p++, mask >>= 1) {
+		if ((mask & 1) == 0 || !p->up) {
+			continue;
+		}
+		if (p->n_txq != 0) {
+			(void)cn_nic_tx_flush(p); /* a part may be enough */
+		}
+		up = true;
+		/* The other half is the ring's: cn_nic_tx_takes_direct(). */
+		most = CN_MAX(most, CN_MAX(cn_nic_tx_room(p), CN_DPDK_TXQ / 2) - CN_DPDK_TXQ / 2);
+	}
+	return up ? cn_room_shared(most, b->n_to) : (struct cn_room){.n = b->n};
+}
+
 uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b)
 {
-	uint32_t mask = is_single(t) ? 1 : cn_linkset_mask(&t->trunk.links, false);
+	uint32_t mask = cn_trunk_direct_mask(t);
 	uint32_t sent = 0;
 
 	for (uint32_t k = 0; k < b->n; k++) {

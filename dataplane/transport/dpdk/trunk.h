@@ -56,6 +56,13 @@ cn_ns cn_trunk_wait_max(const struct cn_transport *t);
 /** See struct cn_transport_ops, members(). @role data */
 void cn_trunk_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n);
 
+/** @return the links that direct datagrams take where knet is not spoken. @role data */
+uint32_t cn_trunk_direct_mask(struct cn_transport *t);
+
+/** As direct_room(), on the link of a mask that has the most. @return as there. @role data */
+struct cn_room cn_trunk_direct_room(
+	struct cn_transport *t, const struct cn_burst *b, uint32_t mask);
+
 /** As tx_direct(), up to cn_trunk_flush(). @return as there. @role data */
 uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b);
 

@@ -294,6 +294,13 @@ int cn_knet_open(const struct cn_transport_conf *conf, const struct cn_knet_driv
 	return 0;
 }
 
+uint32_t cn_knet_links_to(struct cn_knet *k, uint32_t node)
+{
+	const struct cn_knet_peer *p = cn_knet_peer(k, node);
+
+	return p != NULL ? p->links.chosen : 0;
+}
+
 void cn_knet_close(struct cn_knet *k)
 {
 	if (k != NULL) {

@@ -101,6 +101,9 @@ uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns
 /** As tx_direct(). @return as there. @role owner */
 uint32_t cn_knet_tx_direct(struct cn_knet *k, const struct cn_burst *burst, cn_ns now);
 
+/** @return the links that carry data to a node, a bit for each. @role owner */
+uint32_t cn_knet_links_to(struct cn_knet *k, uint32_t node);
+
 /** @return the frames that this node has sent to itself, for the calls of loop.h. @role owner */
 struct cn_loop *cn_knet_loop(struct cn_knet *k);
 

@@ -321,6 +321,20 @@ static uint32_t tx_direct(struct cn_transport *t, const struct cn_burst *b)
 	return cn_knet_tx_direct(t->endpoint, b, cn_clock_now());
 }
 
+/** Of several links, the one with the most room counts. */
+static struct cn_room direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t to)
+{
+	uint32_t links = cn_knet_links_to(t->endpoint, to);
+	struct cn_room room = {.n = links == 0 ? b->n : 0};
+
+	for (struct cn_knet_socket *s = t->link; links != 0 && room.n == 0; s++, links >>= 1) {
+		if ((links & 1) != 0) {
+			room = cn_direct_sockets_room(&s->direct, b, to, &s->offload);
+		}
+	}
+	return room;
+}
+
 static uint32_t rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 {
 	cn_ns now;
@@ -431,6 +445,7 @@ const struct cn_transport_ops cn_knet_kernel_ops = {
 	.listed_set = listed_set,
 	.tx = tx,
 	.tx_direct = tx_direct,
+	.direct_room = direct_room,
 	.rx = rx,
 	.discard = cn_knet_kernel_discard,
 	.check = check,

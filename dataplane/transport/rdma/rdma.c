@@ -316,6 +316,7 @@ static const struct cn_transport_ops ops = {
 	.peers_set = cn_rdma_link_peers,
 	.tx = cn_rdma_tx,
 	.tx_direct = cn_rdma_tx_direct,
+	.direct_room = cn_rdma_tx_direct_room,
 	.rx = cn_rdma_rx,
 	.discard = rdma_discard,
 	.check = rdma_check,

@@ -12,6 +12,9 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 /** The same. @return as there. @role data */
 uint32_t cn_rdma_tx_direct(struct cn_transport *t, const struct cn_burst *b);
 /** The same. @return as there. @role data */
+struct cn_room cn_rdma_tx_direct_room(
+	struct cn_transport *t, const struct cn_burst *b, uint32_t to);
+/** The same. @return as there. @role data */
 uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 
 /** Tells peers what has changed: how we hear their multicasts, and our offer. @role data */

@@ -162,6 +162,7 @@ struct cn_rdma_link {
 	bool broken;             /**< it broke the rules: nothing more is read from it */
 	bool authentic;          /**< the peer has returned our challenge */
 	bool used;               /**< it has become its peer's connection */
+	bool has_sent_direct;    /**< tx_direct() has served its peer */
 	uint64_t challenge;      /**< ours; 0: not sent yet */
 	uint64_t peer_challenge;
 	bool owes_offer;        /**< the peer lacks our latest offer of AES-GCM */

@@ -452,15 +452,22 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 
 /* Bursts outside the order. */
 
-/** Without multicast the queue for datagrams has no share for them, and lends half its reserve. */
-static bool has_direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q)
+/** @return work requests of tx_direct() that have not completed, at most */
+static uint32_t direct_pending(struct cn_rdma_sq *q)
 {
-	uint32_t budget = q == &t->ud && !t->port->multicast ? CN_RDMA_RESERVE / 2 : CN_RDMA_DIRECT;
-
 	q->n_direct = cn_rdma_sq_pending(q, q->direct_head)
 			      ? CN_MIN(q->n_direct, q->direct_head - q->tail)
 			      : 0;
-	return q->n_direct < CN_MIN(budget, q->cap / 2);
+	return q->n_direct;
+}
+
+/** Without multicast the queue for datagrams has no share for them, and lends half its reserve. */
+static uint32_t direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q)
+{
+	uint32_t share = q == &t->ud && !t->port->multicast ? CN_RDMA_RESERVE / 2 : CN_RDMA_DIRECT;
+
+	share = CN_MIN(share, q->cap / 2);
+	return share - CN_MIN(share, direct_pending(q));
 }
 
 static bool leaves_connection(
@@ -471,6 +478,72 @@ static bool leaves_connection(
 	       cn_packet_classify(f->data, f->len) == CN_CLASS_DIRECT;
 }
 
+/** Completions of the last few short sends are not asked for. */
+static bool is_direct_idle(struct cn_rdma_sq *q)
+{
+	return direct_pending(q) < CN_RDMA_SIGNAL;
+}
+
+/** @return true: other connections have carried direct datagrams, and all are still busy */
+static bool others_wait(struct cn_transport *t, const struct cn_rdma_peer *full)
+{
+	bool any = false;
+
+	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
+		if (p != full && p->link != NULL && p->link->has_sent_direct) {
+			if (is_direct_idle(&p->link->sq)) {
+				return false;
+			}
+			any = true;
+		}
+	}
+	return any;
+}
+
+static struct cn_room room_now(
+	struct cn_transport *t, const struct cn_burst *b, struct cn_rdma_peer *p)
+{
+	struct cn_rdma_sq *q = &p->link->sq;
+	uint32_t need = 0;
+	bool datagrams = false;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		if (leaves_connection(t, b->frame[i], p)) {
+			datagrams = true;
+		} else {
+			uint32_t n =
+				(b->frame[i]->total + t->overhead) / (p->link->elem - t->overhead);
+
+			need += n == 0 ? 1 : n + 3; /* a word, and what the two roundings drop */
+		}
+	}
+	if (need != 0 && !is_direct_idle(q) && direct_budget(t, q) < need + CN_BURST_SPARE) {
+		return (struct cn_room){.device = others_wait(t, p)};
+	}
+	if (datagrams && !t->ud.failed) {
+		struct cn_room room = cn_room_shared(direct_budget(t, &t->ud), b->n_to);
+
+		room.n = CN_MAX(room.n, is_direct_idle(&t->ud));
+		return room;
+	}
+	return (struct cn_room){.n = b->n};
+}
+
+struct cn_room cn_rdma_tx_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t to)
+{
+	struct cn_rdma_peer *p = cn_rdma_link_peer(t, to);
+	struct cn_room room = {.n = b->n};
+
+	if (p != NULL && p->link != NULL && t->up) {
+		room = room_now(t, b, p);
+	}
+	/* A completion may also end the connection. */
+	if (room.n < b->n && cn_rdma_rx_reap(t) && p->link != NULL) {
+		room = room_now(t, b, p);
+	}
+	return room;
+}
+
 static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
 	bool as_datagram = leaves_connection(t, o->frame, p);
@@ -478,8 +551,11 @@ static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rd
 	uint32_t before = q->head;
 	bool is_queued;
 
-	if (!has_direct_budget(t, q)) {
+	if (direct_budget(t, q) == 0) {
 		return;
+	}
+	if (p->link != NULL) {
+		p->link->has_sent_direct = true;
 	}
 	o->has_data_class = as_datagram;
 	o->form = cn_rdma_auth_form(t, p);

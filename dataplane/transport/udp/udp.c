@@ -216,6 +216,7 @@ const struct cn_transport_ops cn_udp_ops = {
 	.listed_set = set_listed,
 	.tx = cn_udp_tx,
 	.tx_direct = cn_udp_tx_direct,
+	.direct_room = cn_udp_direct_room,
 	.rx = cn_udp_rx,
 	.discard = cn_udp_rx_discard,
 	.check = udp_check,

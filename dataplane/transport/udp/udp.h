@@ -141,6 +141,8 @@ void cn_udp_sock_close(struct cn_transport *t);
 /** See struct cn_transport_ops. @return as there. @role data */
 uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 uint32_t cn_udp_tx_direct(struct cn_transport *t, const struct cn_burst *b);
+/** As direct_room(). @return as there. @role data */
+struct cn_room cn_udp_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t to);
 uint32_t cn_udp_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 uint32_t cn_udp_rx_discard(struct cn_transport *t);
 /** See struct cn_transport_ops, members(). @role data */

@@ -372,3 +372,8 @@ uint32_t cn_udp_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 	t->stats.tx_frames += total;
 	return total;
 }
+
+struct cn_room cn_udp_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t to)
+{
+	return cn_direct_sockets_room(&t->direct, b, to, &t->offload);
+}

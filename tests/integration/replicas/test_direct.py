@@ -107,6 +107,27 @@ def slow_destination(args, form):
         expect_equal("sends of the ring that waited", run.figures(1)["transport.tx_again"], 0)
 
 
+def slow_link(args, form, first=netns.Coronet):
+    """Node 1's member offers far more than the node's link carries, and nothing is dropped."""
+    if first is not netns.Coronet and not dpdk_ring.has_dpdk(args.build):
+        raise vsrun.NotRun("this build has no DPDK")
+    kinds = {n: (first if n == 1 else netns.Coronet).of_build(args.build) for n in (1, 2, 3)}
+    if first is not netns.Coronet:
+        kinds[1].device += ",qdisc_bypass=0"
+    with vsrun.Run(args.build, kind=kinds, transport=form, totem=PATIENT, quick=False) as run:
+        run.up()
+        members = start(args, run)
+        exchange(members, 1)
+        run.cluster.rate("50mbit")
+        before = run.figures(1)
+        members[1].ask("direct 3000 0")
+        vsrun.wait_for(lambda: grown(run, 1, before, "core.direct_tx") == 6000, 60, "not all sent")
+        expect_equal("dropped by their sender", grown(run, 1, before, "core.direct_tx_dropped"), 0)
+        # DPDK's driver for packet sockets waits by itself. The unit tests have one that refuses.
+        expect(first is not netns.Coronet or grown(run, 1, before, "core.direct_tx_waits"),
+               "the link was never full")
+
+
 def slow_reader(args):
     """Two members of one node; one hangs."""
     with vsrun.Run(args.build, nodes=1, extra="ipc {\n\tclient_backlog: 4\n}\n") as run:
@@ -152,7 +173,8 @@ def main():
     part = functools.partial
     parts = [("udpu", part(transport, form="udpu")),
              ("knet with a key", part(transport, form=KEYED)),
-             ("the ring stands still", ring_stands_still), ("embedded", embedded)]
+             ("the ring stands still", ring_stands_still), ("embedded", embedded),
+             ("slow link on udpu", part(slow_link, form="udpu"))]
     if args.full:
         parts += [("multicast", part(transport, form="udp")),
                   ("IPv6", part(transport, form="udpu", family=6)),
@@ -162,6 +184,10 @@ def main():
                   ("af_xdp", part(transport, form="udpu", first=netns.CoronetXdp)),
                   ("hugepages", lambda a: transport(a, "udpu", **hugepage_settings())),
                   ("slow reader", slow_reader),
+                  ("slow link on knet", part(slow_link, form=KEYED)),
+                  ("slow link on dpdk", part(slow_link, form="udpu", first=netns.CoronetDpdk)),
+                  ("slow link on knet on dpdk", part(slow_link, form=Knet(crypto="openssl"),
+                                                     first=netns.CoronetDpdk)),
                   ("slow destination on udpu", part(slow_destination, form="udpu")),
                   ("slow destination on knet",
                    part(slow_destination, form=Knet(crypto="openssl"))),

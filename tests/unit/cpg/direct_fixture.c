@@ -73,6 +73,12 @@ enum cn_verdict direct_receive(uint32_t node, struct direct_packet p, bool forei
 	return b->engine->direct->packet(b->e, &body, 1, foreign);
 }
 
+static bool has_room(void *env)
+{
+	(void)env;
+	return !direct.full;
+}
+
 static void stalled(void *env, uint32_t node)
 {
 	(void)env;
@@ -87,9 +93,10 @@ void direct_open(void)
 
 		bed_open(b, i + 1);
 		b->engine->order->attach(b->e, &direct.order);
-		b->engine->direct->attach(
-			b->e, &(struct cn_direct_link){
-				      .longest = longest, .send = send_packet, .stalled = stalled});
+		b->engine->direct->attach(b->e, &(struct cn_direct_link){.longest = longest,
+							.has_room = has_room,
+							.send = send_packet,
+							.stalled = stalled});
 	}
 	direct_new_ring();
 	for (uint32_t node = 1; node <= DIRECT_NODES; node++) {

@@ -24,6 +24,7 @@ struct direct_fixture {
 	struct cn_order order;
 	struct direct_packet sent; /**< the last */
 	uint32_t n_sent;
+	bool full;        /**< the device has no room */
 	uint32_t stalled; /**< the node of the last hint */
 };
 

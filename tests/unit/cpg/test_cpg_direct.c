@@ -47,6 +47,16 @@ static int end(void **state)
 	return 0;
 }
 
+static void send__device_is_full__waits(void **state)
+{
+	const struct request r = {direct.order.ring, {{2, 1}, {3, 1}}, "a"};
+
+	(void)state;
+	direct.full = true;
+	assert_int_equal(submit(&r, 2, 1), CN_TAKE_WAIT);
+	assert_int_equal(direct.n_sent, 0);
+}
+
 static void send__no_receivers__hints_at_a_stall(void **state)
 {
 	const struct request r = {.ring = direct.order.ring, .to = {{.nodeid = 3}}};
@@ -168,6 +178,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(send__no_receivers__hints_at_a_stall, begin, end),
+		TEST(send__device_is_full__waits),
 		TEST(send__members_alone_on_their_nodes__one_packet_for_all),
 		TEST(send__node_with_two_members__only_the_named_one_gets_it),
 		TEST(send__to_itself_or_a_stranger__no_packet),

@@ -336,12 +336,8 @@ static void classes__token_has_its_own__data_keeps_the_other(void **state)
 /** Node 1 sends a direct datagram to nodes 2 and 3. @return to how many it has left */
 static uint32_t send_direct(void)
 {
-	struct cn_frame *f = cn_pool_alloc(bed[0].pool, 700, CN_POOL_NORMAL);
-	uint32_t sent;
-
-	memset(f->data, CN_PACKET_DIRECT, f->len);
-	f->data[CN_PACKET_TYPE_AT] = CN_WIRE_HOLD_CANCEL;
-	sent = bed_ops->tx_direct(
+	struct cn_frame *f = bed_direct(1, 700, 1);
+	uint32_t sent = bed_ops->tx_direct(
 		bed[0].t, &(struct cn_burst){.frame = {f}, .n = 1, .to = {2, 3}, .n_to = 2});
 	cn_pool_put(bed[0].pool, f);
 	return sent;
@@ -407,6 +403,52 @@ static void direct__group_is_not_forwarded__does_not_hide_that(void **state)
 	assert_int_equal(bed_send(1, CN_TO_ALL, 200, CN_WIRE_MCAST), 1);
 	bed_turn(2);
 	bed_expect(2, 200, CN_WIRE_MCAST);
+}
+
+static void direct__slow_link__has_room_for_what_it_takes_and_again_later(void **state)
+{
+	(void)state;
+	for (uint32_t turn = 0; turn < 2; turn++) {
+		struct cn_burst b = {.n = CN_BURST_FRAMES, .to = {2, 3}, .n_to = 2};
+		struct cn_room room;
+
+		bed_reset();
+		bed_form(3, turn == 0 ? CN_RDMA_DATA_MULTICAST : CN_RDMA_DATA_RC);
+		b.frame[0] = bed_direct(1, 700, 1);
+		for (uint32_t i = 1; i < b.n; i++) {
+			b.frame[i] = b.frame[0];
+		}
+		fabric.hold = true;
+		while ((room = bed_ops->direct_room(bed[0].t, &b, 2)).n != 0) {
+			b.n = CN_MIN(b.n, room.n);
+			assert_int_equal(bed_ops->tx_direct(bed[0].t, &b), 2 * b.n);
+		}
+		assert_true(room.device);
+		fabric.hold = false;
+		fabric_pump();
+		assert_true(bed_ops->direct_room(bed[0].t, &b, 2).n >= b.n);
+		cn_pool_put(bed[0].pool, b.frame[0]);
+		bed_end();
+	}
+}
+
+/* Optional flags. */
+
+static void flags__granted_or_refused__frames_arrive(void **state)
+{
+	(void)state;
+	for (uint32_t refuses = 0; refuses < 2; refuses++) {
+		bed_reset();
+		fabric.no_relaxed_ordering = refuses;
+		fabric.must_loop_back = refuses;
+		bed_form(2, CN_RDMA_DATA_MULTICAST);
+		assert_int_equal((fabric.last_access & IBV_ACCESS_RELAXED_ORDERING) == 0, refuses);
+		assert_int_equal(bed_send(1, CN_TO_ALL, 700, 5), 1);
+		bed_turn(2);
+		bed_expect(2, 700, 5);
+		assert_int_equal(bed[0].t->stats.rx_own, refuses || !fabric_family->hardware);
+		bed_end();
+	}
 }
 
 /* The log. */
@@ -507,6 +549,8 @@ int main(void)
 		CASE(address_handle__global_header_required__node_that_was_heard_is_answered),
 		CASE(classes__token_has_its_own__data_keeps_the_other),
 		CASE(direct__multicast__in_the_class_of_data_unless_the_peer_is_old),
+		CASE(direct__slow_link__has_room_for_what_it_takes_and_again_later),
+		CASE(flags__granted_or_refused__frames_arrive),
 		CASE(direct__catch_up_fills_the_queue__tokens_do_not_wait),
 		CASE(direct__group_is_not_forwarded__does_not_hide_that),
 		CASE(log__device_fails__its_own_words_once),

@@ -12,9 +12,10 @@ groups=" $* "
 # Names of the packages in the groups; with an argument, only those that carry this mark.
 packages()
 {
-	awk -v groups="$groups" -v mark="${1:-}" '
+	awk -v groups="$groups" -v mark="${1:-}" -v arch="$(dpkg --print-architecture)" '
 		function wanted(group) { return index(groups, " " group " ") }
 		$3 == "extra" && !wanted("extra") { next }
+		$3 == "amd64" && arch != "amd64" { next }
 		wanted($1) && (mark == "" || $3 == mark) { print $2 }
 	' "$list" | sort -u
 }

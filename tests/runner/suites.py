@@ -165,7 +165,8 @@ def run_arm64(session):
     build = Build("arm64", "aarch64-linux-gnu-gcc",
                   ("-Doptimization=1", "-Ddebug=false", "-Dwerror=true", "-Ddassert=on",
                    "--cross-file", os.path.join(cache, "cross.ini"),
-                   *(f"-D{part}=enabled" for part in builds.optional_parts())), slowdown=10,
+                   *(f"-D{part}=enabled" for part in builds.optional_parts()
+                     if part != "ipsec_mb")), slowdown=10,
                   without=("tests/",), suite="unit")
     session.check("arm64", build, "sysroot", [os.path.join(SYSTEMS, "arm64_sysroot.sh"), cache])
     if os.path.exists(os.path.join(cache, "cross.ini")):

@@ -14,7 +14,7 @@ cache=$(realpath -m "${1:?usage: arm64_sysroot.sh CACHE}")
 sysroot=$cache/sysroot
 need aarch64-linux-gnu-gcc aarch64-linux-gnu-g++ qemu-aarch64
 find_mirror
-libraries=$(awk '($1 == "build" || $1 == "test") && $2 ~ /^z?lib/ { print $2 }' \
+libraries=$(awk '($1 == "build" || $1 == "test") && $2 ~ /^z?lib/ && $3 != "amd64" { print $2 }' \
 	"$tree/tests/packages.txt")
 
 apt_arm64()

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * AES-GCM by the functions of a libcrypto provider; see aes_gcm.h.
+ * AES-GCM by IPsec-MB, or by the functions of a libcrypto provider; see aes_gcm.h.
  */
 #include "dataplane/transport/crypto/aes_gcm.h"
 
+#include "dataplane/transport/crypto/ipsec_mb.h"
 #include "dataplane/transport/crypto/secret.h"
 #include "rings/base/assert.h"
 
@@ -69,10 +70,27 @@ static void take_functions(struct cn_aes_gcm_cipher *c)
 	OSSL_PROVIDER_unquery_operation(provider, OSSL_OP_CIPHER, all);
 }
 
+static bool try_key(struct cn_aes_gcm *g, const uint8_t *key)
+{
+	const struct cn_aes_gcm_cipher *c = g->cipher;
+
+	if (c->mb != NULL) {
+		cn_ipsec_mb_gcm_key(c->mb, g->state, key);
+		return true;
+	}
+	/* GCM uses AES in one direction only, so this key schedule also opens. */
+	return c->encrypt_init(g->state, key, c->key_len, NULL, 0, NULL) == 1;
+}
+
 static bool try_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *clear, uint32_t len,
 	uint8_t *ret)
 {
 	const struct cn_aes_gcm_cipher *c = g->cipher;
+
+	if (c->mb != NULL) {
+		cn_ipsec_mb_gcm_seal(c->mb, g->state, nonce, clear, len, ret);
+		return true;
+	}
 	OSSL_PARAM tag[] = {
 		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, ret + len, CN_AES_GCM_TAG_LEN),
 		OSSL_PARAM_END};
@@ -99,23 +117,24 @@ static int check_known_answer(const struct cn_aes_gcm_cipher *c, enum cn_crypto_
 	if (cn_aes_gcm_init(&g, c) != 0) {
 		return -ENOMEM;
 	}
-	bool ok = c->encrypt_init(g.state, data, c->key_len, NULL, 0, NULL) == 1 &&
-		  c->encrypt_init(g.state, text, c->key_len, NULL, 0, NULL) == 1;
+	bool ok = try_key(&g, data) && try_key(&g, text);
 	for (uint32_t round = 0; ok && round < 2; round++) {
 		ok = try_seal(&g, text, text, len, data) &&
 		     memcmp(data + len, tags[cipher], 8) == 0 &&
-		     cn_aes_gcm_open(&g, text, data, len) && memcmp(data, text, len) == 0;
+		     cn_aes_gcm_open(&g, text, data, len, data) && memcmp(data, text, len) == 0;
 	}
 	cn_aes_gcm_fini(&g);
 	return ok ? 0 : -ENOTSUP;
 }
 
-int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher)
+int cn_aes_gcm_cipher_init(
+	struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher, struct cn_ipsec_mb *mb)
 {
 	static const char *const names[] = {[CN_CIPHER_AES128] = "AES-128-GCM",
 		[CN_CIPHER_AES192] = "AES-192-GCM",
 		[CN_CIPHER_AES256] = "AES-256-GCM"};
 
+	c->mb = mb;
 	c->fetched = EVP_CIPHER_fetch(NULL, names[cipher], NULL);
 	if (c->fetched == NULL) {
 		return -ENOTSUP;
@@ -139,24 +158,27 @@ int cn_aes_gcm_init(struct cn_aes_gcm *g, const struct cn_aes_gcm_cipher *c)
 	void *provider = OSSL_PROVIDER_get0_provider_ctx(EVP_CIPHER_get0_provider(c->fetched));
 
 	cn_secret_capture(true);
-	*g = (struct cn_aes_gcm){.cipher = c, .state = c->newctx(provider)};
+	*g = (struct cn_aes_gcm){.cipher = c,
+		.state = c->mb != NULL ? cn_secret_alloc(CN_IPSEC_MB_GCM_SIZE)
+				       : c->newctx(provider)};
 	cn_secret_capture(false);
 	return g->state != NULL ? 0 : -ENOMEM;
 }
 
 void cn_aes_gcm_fini(struct cn_aes_gcm *g)
 {
-	if (g->state != NULL) {
+	if (g->state != NULL && g->cipher->mb != NULL) {
+		cn_secret_free(g->state, CN_IPSEC_MB_GCM_SIZE);
+	} else if (g->state != NULL) {
 		g->cipher->freectx(g->state);
 	}
 }
 
 void cn_aes_gcm_set_key(struct cn_aes_gcm *g, const uint8_t *key)
 {
-	/* GCM uses AES in one direction only, so this key schedule also opens. */
-	int ok = g->cipher->encrypt_init(g->state, key, g->cipher->key_len, NULL, 0, NULL);
+	bool ok = try_key(g, key);
 
-	cn_assert(ok == 1);
+	cn_assert(ok);
 }
 
 void cn_aes_gcm_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *clear, uint32_t len,
@@ -167,15 +189,20 @@ void cn_aes_gcm_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *
 	cn_assert(ok);
 }
 
-bool cn_aes_gcm_open(struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *data, uint32_t len)
+bool cn_aes_gcm_open(
+	struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *sealed, uint32_t len, uint8_t *ret)
 {
 	const struct cn_aes_gcm_cipher *c = g->cipher;
-	const OSSL_PARAM tag[] = {
-		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, data + len, CN_AES_GCM_TAG_LEN),
+
+	if (c->mb != NULL) {
+		return cn_ipsec_mb_gcm_open(c->mb, g->state, nonce, sealed, len, ret);
+	}
+	const OSSL_PARAM tag[] = {OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, sealed + len,
+					  CN_AES_GCM_TAG_LEN),
 		OSSL_PARAM_END};
 	size_t done = 0;
 
 	return c->decrypt_init(g->state, NULL, 0, nonce, CN_AES_GCM_NONCE_LEN, tag) == 1 &&
-	       c->update(g->state, data, &done, len, data, len) == 1 &&
-	       c->final(g->state, data + len, &done, 0) == 1;
+	       c->update(g->state, ret, &done, len, sealed, len) == 1 &&
+	       c->final(g->state, ret + len, &done, 0) == 1;
 }

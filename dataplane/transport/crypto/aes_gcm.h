@@ -4,7 +4,7 @@
  *
  * The cipher is fetched through EVP, so openssl.cnf chooses the provider. Packets then go to that
  * provider's own functions (provider-cipher(7)): EVP's wrappers look parameters up by name for
- * each nonce, which costs as much as encrypting several hundred bytes.
+ * each nonce, which costs as much as encrypting several hundred bytes. With IPsec-MB they go there.
  */
 #ifndef CN_AES_GCM_H
 #define CN_AES_GCM_H
@@ -17,9 +17,12 @@
 #define CN_AES_GCM_NONCE_LEN 12u /**< [bytes] */
 #define CN_AES_GCM_TAG_LEN   16u /**< [bytes] */
 
+struct cn_ipsec_mb;
+
 /** The implementation of one key length. */
 struct cn_aes_gcm_cipher {
-	EVP_CIPHER *fetched; /**< keeps the provider loaded */
+	struct cn_ipsec_mb *mb; /**< serves instead of the provider; or NULL */
+	EVP_CIPHER *fetched;    /**< keeps the provider loaded */
 	uint32_t key_len;
 	OSSL_FUNC_cipher_newctx_fn *newctx;
 	OSSL_FUNC_cipher_freectx_fn *freectx;
@@ -33,14 +36,19 @@ struct cn_aes_gcm_cipher {
 /** A context, which holds one key at a time. */
 struct cn_aes_gcm {
 	const struct cn_aes_gcm_cipher *cipher;
-	void *state; /**< the provider's, in secret memory */
+	void *state; /**< the provider's or IPsec-MB's, in secret memory */
 };
 
 /**
- * Fills a zeroed *c, and tests the provider. `cipher` is not CN_CIPHER_NONE.
- * @return 0; -ENOTSUP: it lacks AES-GCM, or fails the test; -ENOMEM. @role control
+ * Fills a zeroed *c, and tests the implementation.
+ *
+ * @param cipher not CN_CIPHER_NONE
+ * @param mb     opened for that key length, and outlives *c; NULL: the provider serves
+ * @return 0; -ENOTSUP: it lacks AES-GCM, or fails the test; -ENOMEM
+ * @role control
  */
-CN_MUST_CHECK int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher);
+CN_MUST_CHECK int cn_aes_gcm_cipher_init(
+	struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher, struct cn_ipsec_mb *mb);
 
 /** Releases the provider, after all contexts. @role control */
 void cn_aes_gcm_cipher_fini(struct cn_aes_gcm_cipher *c);
@@ -65,12 +73,13 @@ void cn_aes_gcm_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *
 	uint8_t *ret);
 
 /**
- * Decrypts data[len] in place, and compares the tag behind it in constant time.
+ * Decrypts sealed[len], and compares the tag behind it in constant time.
  *
- * @return false: the tag is wrong, and data[len] must not be used
+ * @param ret [len] `sealed` itself, or apart from it
+ * @return false: the tag is wrong, and ret[len] must not be used
  * @role owner
  */
 CN_MUST_CHECK bool cn_aes_gcm_open(
-	struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *data, uint32_t len);
+	struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *sealed, uint32_t len, uint8_t *ret);
 
 #endif

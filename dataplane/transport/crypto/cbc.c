@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/crypto/cbc.h"
 
+#include "dataplane/transport/crypto/ipsec_mb.h"
 #include "dataplane/transport/crypto/secret.h"
 #include "rings/base/assert.h"
 
@@ -118,11 +119,15 @@ static uint32_t encrypt_parallel(struct cn_cbc *c, struct lane *lanes, uint32_t 
 	return n_left;
 }
 
-void cn_cbc_encrypt(struct cn_cbc *c, const struct cn_crypto_buf *bufs, uint32_t n)
+void cn_cbc_encrypt(
+	struct cn_cbc *c, struct cn_ipsec_mb *mb, const struct cn_crypto_buf *bufs, uint32_t n)
 {
 	struct lane lanes[CN_CBC_LANES];
 
 	cn_dassert(n <= CN_CBC_LANES);
+	if (n >= LANES_MIN && mb != NULL && cn_ipsec_mb_cbc_encrypt(mb, bufs, n)) {
+		return;
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		lanes[i] = (struct lane){bufs[i].data + CN_CBC_BLOCK, bufs[i].len - CN_CBC_BLOCK};
 	}

@@ -3,7 +3,8 @@
  * AES-CBC on whole blocks and in place, with libcrypto contexts that are keyed once.
  *
  * CBC encryption is serial within a packet, which leaves the CPU's AES pipeline mostly empty. So
- * the n-th blocks of several packets are chained here and encrypted by one ECB call.
+ * several packets are encrypted side by side: by IPsec-MB, or else by chaining their n-th blocks
+ * here for one ECB call.
  */
 #ifndef CN_CBC_H
 #define CN_CBC_H
@@ -14,6 +15,8 @@
 
 #define CN_CBC_BLOCK 16u /**< [bytes] */
 #define CN_CBC_LANES 32u /**< packets that are encrypted together, at most */
+
+struct cn_ipsec_mb;
 
 /** The contexts of one key. */
 struct cn_cbc {
@@ -41,10 +44,12 @@ void cn_cbc_fini(struct cn_cbc *c);
 /**
  * Encrypts packets.
  *
+ * @param mb   has the same key; NULL: libcrypto serves
  * @param bufs [n, at most CN_CBC_LANES] each an IV, which stays, and one or more blocks
  * @role owner
  */
-void cn_cbc_encrypt(struct cn_cbc *c, const struct cn_crypto_buf *bufs, uint32_t n);
+void cn_cbc_encrypt(
+	struct cn_cbc *c, struct cn_ipsec_mb *mb, const struct cn_crypto_buf *bufs, uint32_t n);
 
 /** Decrypts the blocks behind the IV with which data[len] begins; the IV is lost. @role owner */
 void cn_cbc_decrypt(struct cn_cbc *c, uint8_t *data, uint32_t len);

@@ -7,12 +7,16 @@
 #include "dataplane/transport/crypto/cbc.h"
 #include "dataplane/transport/crypto/gcm_keys.h"
 #include "dataplane/transport/crypto/hmac.h"
+#include "dataplane/transport/crypto/ipsec_mb.h"
 #include "dataplane/transport/crypto/secret.h"
+#include "rings/base/assert.h"
 
 #include <endian.h>
 #include <errno.h>
 #include <openssl/evp.h>
+#include <openssl/provider.h>
 #include <openssl/rand.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -24,6 +28,7 @@ _Static_assert(CN_CRYPTO_TAIL_MAX == CN_CBC_BLOCK + CN_HMAC_TAG_MAX, "padding an
 
 struct cn_crypto_key {
 	enum cn_crypto_cipher cipher;
+	struct cn_ipsec_mb *mb; /* NULL: libcrypto does everything */
 	struct cn_cbc cbc;
 	struct cn_hmac hmac;
 	bool has_gcm;
@@ -74,9 +79,32 @@ static uint64_t make_id(struct cn_crypto_key *key)
 	return be64toh(id) | 1;
 }
 
-int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
-	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
+static bool is_of_default_provider(uint32_t key_len, const char *mode)
 {
+	char name[32];
+
+	(void)snprintf(name, sizeof(name), "AES-%u-%s", key_len != 0 ? 8 * key_len : 256, mode);
+
+	EVP_CIPHER *cipher = EVP_CIPHER_fetch(NULL, name, NULL);
+	bool is = cipher != NULL &&
+		  strcmp(OSSL_PROVIDER_get0_name(EVP_CIPHER_get0_provider(cipher)), "default") == 0;
+
+	EVP_CIPHER_free(cipher);
+	return is;
+}
+
+/* A host that has chosen FIPS mode or another provider wants all encryption done there. */
+static bool is_openssl_required(uint32_t key_len)
+{
+	return EVP_default_properties_is_fips_enabled(NULL) == 1 ||
+	       !is_of_default_provider(key_len, "CBC") || !is_of_default_provider(key_len, "GCM");
+}
+
+static int key_alloc(enum cn_crypto_library library, enum cn_crypto_cipher cipher,
+	enum cn_crypto_hash hash, const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
+{
+	static const uint32_t aes_key_len[] = {
+		[CN_CIPHER_AES128] = 16, [CN_CIPHER_AES192] = 24, [CN_CIPHER_AES256] = 32};
 	struct cn_crypto_key *key;
 	int r;
 
@@ -91,11 +119,14 @@ int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	cn_hmac_init(&key->hmac, hash, bytes, len);
 	key->id = make_id(key);
 	r = stream_init(key);
+	if (r == 0 && library == CN_CRYPTO_IPSEC_MB && !is_openssl_required(aes_key_len[cipher])) {
+		key->mb = cn_ipsec_mb_open(aes_key_len[cipher], bytes);
+	}
 	if (r == 0 && cipher != CN_CIPHER_NONE) {
 		r = cn_cbc_init(&key->cbc, cipher, bytes);
 	}
 	if (r == 0 && cipher != CN_CIPHER_NONE) {
-		r = cn_gcm_keys_init(&key->gcm_keys, cipher, bytes, len);
+		r = cn_gcm_keys_init(&key->gcm_keys, cipher, key->mb, bytes, len);
 		key->has_gcm = r == 0;
 		r = r == -ENOTSUP ? 0 : r; /* CBC and HMAC serve instead */
 	}
@@ -108,11 +139,29 @@ int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	return 0;
 }
 
+int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
+	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
+{
+	return key_alloc(CN_CRYPTO_IPSEC_MB, cipher, hash, bytes, len, ret);
+}
+
+int cn_crypto_key_alloc_openssl(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
+	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
+{
+	return key_alloc(CN_CRYPTO_OPENSSL, cipher, hash, bytes, len, ret);
+}
+
+enum cn_crypto_library cn_crypto_key_library(const struct cn_crypto_key *key)
+{
+	return key->mb != NULL ? CN_CRYPTO_IPSEC_MB : CN_CRYPTO_OPENSSL;
+}
+
 void cn_crypto_key_free(struct cn_crypto_key *key)
 {
 	if (key != NULL) {
 		cn_cbc_fini(&key->cbc);
 		cn_gcm_keys_fini(&key->gcm_keys);
+		cn_ipsec_mb_close(key->mb);
 		EVP_CIPHER_CTX_free(key->stream);
 		cn_secret_free(key, sizeof(*key));
 	}
@@ -169,14 +218,17 @@ static void add_iv_and_padding(struct cn_crypto_key *key, struct cn_crypto_buf *
 
 static void seal_batch(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n)
 {
+	uint8_t tags[CN_CBC_LANES][CN_HMAC_TAG_MAX];
+
 	if (encrypts(key)) {
 		for (uint32_t i = 0; i < n; i++) {
 			add_iv_and_padding(key, &bufs[i]);
 		}
-		cn_cbc_encrypt(&key->cbc, bufs, n);
+		cn_cbc_encrypt(&key->cbc, key->mb, bufs, n);
 	}
+	cn_hmac_tags(&key->hmac, key->mb, bufs, n, tags);
 	for (uint32_t i = 0; i < n; i++) {
-		cn_hmac_tag(&key->hmac, bufs[i].data, bufs[i].len, bufs[i].data + bufs[i].len);
+		memcpy(bufs[i].data + bufs[i].len, tags[i], key->hmac.tag_len);
 		bufs[i].len += key->hmac.tag_len;
 	}
 }
@@ -214,29 +266,24 @@ static bool decrypt(struct cn_crypto_key *key, uint8_t *data, uint32_t len, uint
 	cn_cbc_decrypt(&key->cbc, data, len);
 	if (!padded(data, len)) {
 		memcpy(data, iv, sizeof(iv));
-		cn_cbc_encrypt(&key->cbc, &(struct cn_crypto_buf){data, len}, 1);
+		cn_cbc_encrypt(&key->cbc, NULL, &(struct cn_crypto_buf){data, len}, 1);
 		return false;
 	}
 	*ret_len = len - CN_CBC_BLOCK - data[len - 1];
 	return true;
 }
 
-bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
+static bool has_sealed_len(const struct cn_crypto_key *key, uint32_t len)
 {
-	uint8_t tag[CN_HMAC_TAG_MAX];
-	uint32_t len;
+	return len >= cn_crypto_sealed_len(key, 0) &&
+	       (!encrypts(key) || (len - key->hmac.tag_len) % CN_CBC_BLOCK == 0);
+}
 
-	if (key == NULL) {
-		return true;
-	}
-	if (buf->len < cn_crypto_sealed_len(key, 0)) {
-		return false;
-	}
-	len = buf->len - key->hmac.tag_len;
-	if (encrypts(key) && len % CN_CBC_BLOCK != 0) {
-		return false;
-	}
-	cn_hmac_tag(&key->hmac, buf->data, len, tag);
+/* @param tag what the datagram's tag has to be */
+static bool open_with_tag(struct cn_crypto_key *key, struct cn_crypto_buf *buf, const uint8_t *tag)
+{
+	uint32_t len = buf->len - key->hmac.tag_len;
+
 	if (CRYPTO_memcmp(tag, buf->data + len, key->hmac.tag_len) != 0) {
 		return false;
 	}
@@ -246,6 +293,45 @@ bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
 	buf->data += cn_crypto_head(key);
 	buf->len = len;
 	return true;
+}
+
+bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
+{
+	uint8_t tag[CN_HMAC_TAG_MAX];
+
+	if (key == NULL) {
+		return true;
+	}
+	if (!has_sealed_len(key, buf->len)) {
+		return false;
+	}
+	cn_hmac_tag(&key->hmac, buf->data, buf->len - key->hmac.tag_len, tag);
+	return open_with_tag(key, buf, tag);
+}
+
+uint64_t cn_crypto_open_burst(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n)
+{
+	struct cn_crypto_buf hashed[CN_CRYPTO_BURST_MAX];
+	uint8_t tags[CN_CRYPTO_BURST_MAX][CN_HMAC_TAG_MAX];
+	uint8_t idx[CN_CRYPTO_BURST_MAX];
+	uint32_t n_hashed = 0;
+	uint64_t opened = 0;
+
+	cn_assert(n <= CN_CRYPTO_BURST_MAX);
+	for (uint32_t i = 0; i < n; i++) {
+		if (has_sealed_len(key, bufs[i].len)) {
+			hashed[n_hashed] = (struct cn_crypto_buf){
+				bufs[i].data, bufs[i].len - key->hmac.tag_len};
+			idx[n_hashed++] = (uint8_t)i;
+		}
+	}
+	if (n_hashed != 0) {
+		cn_hmac_tags(&key->hmac, key->mb, hashed, n_hashed, tags);
+	}
+	for (uint32_t i = 0; i < n_hashed; i++) {
+		opened |= (uint64_t)open_with_tag(key, &bufs[idx[i]], tags[i]) << idx[i];
+	}
+	return opened;
 }
 
 struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key)

@@ -25,6 +25,9 @@
 #define CN_CRYPTO_TAIL_MAX     80u /**< same, behind it */
 #define CN_CRYPTO_OVERHEAD_MAX (CN_CRYPTO_HEAD_MAX + CN_CRYPTO_TAIL_MAX)
 
+#define CN_CRYPTO_LANES     16u /**< packets that are sealed or opened side by side, at best */
+#define CN_CRYPTO_BURST_MAX 64u /**< datagrams of one cn_crypto_open_burst() */
+
 /** Values of totem.crypto_cipher. */
 enum cn_crypto_cipher {
 	CN_CIPHER_NONE,
@@ -43,6 +46,12 @@ enum cn_crypto_hash {
 	CN_HASH_SHA512,
 };
 
+/** What computes the cipher and the hash. The datagrams are the same. */
+enum cn_crypto_library {
+	CN_CRYPTO_OPENSSL,
+	CN_CRYPTO_IPSEC_MB /**< where it is faster, and OpenSSL for the rest; see ipsec_mb.h */
+};
+
 /** A packet, or the datagram that carries it. */
 struct cn_crypto_buf {
 	uint8_t *data;
@@ -53,7 +62,8 @@ struct cn_crypto_key;
 struct cn_gcm_keys;
 
 /**
- * Builds a key, in secret memory (secret.h).
+ * Builds a key, in secret memory (secret.h). It uses IPsec-MB if that can be loaded, unless
+ * openssl.cnf asks for FIPS or for another provider than the default one.
  *
  * @param hash  not CN_HASH_NONE
  * @param bytes [len, CN_CRYPTO_KEY_MIN to CN_CRYPTO_KEY_MAX] not kept
@@ -62,6 +72,13 @@ struct cn_gcm_keys;
  */
 CN_MUST_CHECK int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret);
+
+/** The same, but the key uses OpenSSL alone, and less memory. @return as there. @role control */
+CN_MUST_CHECK int cn_crypto_key_alloc_openssl(enum cn_crypto_cipher cipher,
+	enum cn_crypto_hash hash, const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret);
+
+/** @return the library that a key uses. `key` is not NULL. @role any */
+enum cn_crypto_library cn_crypto_key_library(const struct cn_crypto_key *key);
 
 /** Wipes and frees a key; NULL too. @role control */
 void cn_crypto_key_free(struct cn_crypto_key *key);
@@ -96,6 +113,17 @@ void cn_crypto_seal(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint3
  * @role owner
  */
 CN_MUST_CHECK bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf);
+
+/**
+ * cn_crypto_open() for several datagrams, whose tags are computed side by side.
+ *
+ * @param key  not NULL
+ * @param bufs [n, at most CN_CRYPTO_BURST_MAX]
+ * @return the set of those that were opened: bit i stands for bufs[i]
+ * @role owner
+ */
+CN_MUST_CHECK uint64_t cn_crypto_open_burst(
+	struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n);
 
 /** @return the AES-GCM keys that derive from a key; NULL: no key, cipher or GCM. @role owner */
 struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key);

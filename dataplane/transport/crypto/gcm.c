@@ -237,7 +237,7 @@ enum cn_gcm_opened cn_gcm_open(
 		return CN_GCM_UNNAMED;
 	}
 	if (!cn_aes_gcm_open(context_of(s, key, session, node), buf->data + NONCE_AT,
-		    buf->data + CN_GCM_HEAD, buf->len - CN_GCM_OVERHEAD)) {
+		    buf->data + CN_GCM_HEAD, buf->len - CN_GCM_OVERHEAD, buf->data + CN_GCM_HEAD)) {
 		return CN_GCM_FORGED;
 	}
 	buf->data += CN_GCM_HEAD;

@@ -12,11 +12,11 @@
 
 _Static_assert(CN_AES_GCM_KEY_MAX <= SHA256_DIGEST_LENGTH, "one block of HKDF-Expand is a key");
 
-int cn_gcm_keys_init(
-	struct cn_gcm_keys *k, enum cn_crypto_cipher cipher, const uint8_t *bytes, uint32_t len)
+int cn_gcm_keys_init(struct cn_gcm_keys *k, enum cn_crypto_cipher cipher, struct cn_ipsec_mb *mb,
+	const uint8_t *bytes, uint32_t len)
 {
 	static const uint8_t salt[] = "coronet aes-gcm 1";
-	int rc = cn_aes_gcm_cipher_init(&k->cipher, cipher);
+	int rc = cn_aes_gcm_cipher_init(&k->cipher, cipher, mb);
 
 	for (uint32_t i = 0; rc == 0 && i < CN_GCM_CONTEXTS; i++) {
 		rc = cn_aes_gcm_init(&k->context[i], &k->cipher);

@@ -37,12 +37,13 @@ struct cn_gcm_keys {
 };
 
 /**
- * Prepares a zeroed *k for the cluster key bytes[len]. `cipher` is not CN_CIPHER_NONE.
+ * Prepares a zeroed *k for the cluster key bytes[len]. `cipher` and `mb` are as for
+ * cn_aes_gcm_cipher_init().
  *
  * @return 0; -ENOTSUP; -ENOMEM. @role control
  */
-CN_MUST_CHECK int cn_gcm_keys_init(
-	struct cn_gcm_keys *k, enum cn_crypto_cipher cipher, const uint8_t *bytes, uint32_t len);
+CN_MUST_CHECK int cn_gcm_keys_init(struct cn_gcm_keys *k, enum cn_crypto_cipher cipher,
+	struct cn_ipsec_mb *mb, const uint8_t *bytes, uint32_t len);
 
 /** Wipes and frees the contexts. @role control */
 void cn_gcm_keys_fini(struct cn_gcm_keys *k);

@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/crypto/hmac.h"
 
+#include "dataplane/transport/crypto/ipsec_mb.h"
 #include "rings/base/assert.h"
 
 #include <string.h>
@@ -121,4 +122,15 @@ void cn_hmac_tag(struct cn_hmac *h, const uint8_t *data, uint32_t len, uint8_t *
 	h->work = h->outer;
 	hash_add(h->hash, &h->work, ret, h->tag_len);
 	hash_end(h->hash, &h->work, ret);
+}
+
+void cn_hmac_tags(struct cn_hmac *h, struct cn_ipsec_mb *mb, const struct cn_crypto_buf *bufs,
+	uint32_t n, uint8_t (*ret)[CN_HMAC_TAG_MAX])
+{
+	if (n > 1 && mb != NULL && cn_ipsec_mb_hmac(mb, h, bufs, n, ret)) {
+		return;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		cn_hmac_tag(h, bufs[i].data, bufs[i].len, ret[i]);
+	}
 }

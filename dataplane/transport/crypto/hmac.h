@@ -13,6 +13,8 @@
 #include <openssl/md5.h>
 #include <openssl/sha.h>
 
+struct cn_ipsec_mb;
+
 #define CN_HMAC_TAG_MAX   64u  /**< longest tag [bytes] */
 #define CN_HMAC_BLOCK_MAX 128u /**< longest input block of a hash [bytes] */
 
@@ -38,5 +40,15 @@ void cn_hmac_init(struct cn_hmac *h, enum cn_crypto_hash hash, const uint8_t *ke
 
 /** Writes the tag of data[len] to ret[h->tag_len]. @role owner */
 void cn_hmac_tag(struct cn_hmac *h, const uint8_t *data, uint32_t len, uint8_t *ret);
+
+/**
+ * Computes the tags of several buffers.
+ *
+ * @param mb  hashes them side by side; NULL: libcrypto does, one after the other
+ * @param ret [n]
+ * @role owner
+ */
+void cn_hmac_tags(struct cn_hmac *h, struct cn_ipsec_mb *mb, const struct cn_crypto_buf *bufs,
+	uint32_t n, uint8_t (*ret)[CN_HMAC_TAG_MAX]);
 
 #endif

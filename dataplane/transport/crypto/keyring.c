@@ -4,6 +4,8 @@
  */
 #include "dataplane/transport/crypto/keyring.h"
 
+#include "rings/base/assert.h"
+
 static bool open_with(struct cn_keyring *ring, struct cn_crypto_key *key, struct cn_crypto_buf *buf)
 {
 	if (key == NULL || !cn_crypto_open(key, buf)) {
@@ -23,6 +25,13 @@ bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf)
 	return open_with(ring, other_first ? ring->other : ring->send, buf) ||
 	       open_with(ring, other_first ? ring->send : ring->other, buf) ||
 	       !cn_keyring_authenticates(ring);
+}
+
+uint64_t cn_keyring_open_burst(struct cn_keyring *ring, struct cn_crypto_buf *bufs, uint32_t n)
+{
+	cn_assert(ring->send != NULL && ring->phase == CN_KEYRING_STEADY);
+	ring->opened_next = false;
+	return cn_crypto_open_burst(ring->send, bufs, n);
 }
 
 struct cn_crypto_key *cn_keyring_choose(struct cn_keyring *ring, uint64_t key_id)

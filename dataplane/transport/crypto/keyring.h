@@ -56,6 +56,14 @@ struct cn_keyring_request {
 CN_MUST_CHECK bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf);
 
 /**
+ * As cn_crypto_open_burst(), for a keyring that has one key and is CN_KEYRING_STEADY.
+ *
+ * @return as there. @role owner
+ */
+CN_MUST_CHECK uint64_t cn_keyring_open_burst(
+	struct cn_keyring *ring, struct cn_crypto_buf *bufs, uint32_t n);
+
+/**
  * Takes the place of cn_keyring_open() for a datagram that names its key.
  *
  * @return the key with this cn_crypto_key_id(); NULL: neither has it. @role owner

@@ -11,3 +11,7 @@ test('crypto_gcm', executable('test_gcm', 'test_gcm.c',
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
 test('crypto_secret', executable('test_secret', 'test_secret.c',
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
+if has_ipsec_mb
+  test('crypto_ipsec_mb', executable('test_ipsec_mb', 'test_ipsec_mb.c',
+    dependencies: [dep_unit, dep_crypto]), suite: 'unit')
+endif

@@ -165,15 +165,15 @@ static void gcm__published_vectors__same_bytes_both_ways(void **state)
 		(void)from_hex(vectors[i].key, key);
 		(void)from_hex(vectors[i].nonce, nonce);
 		assert_int_equal(from_hex(vectors[i].sealed, expected), len + CN_AES_GCM_TAG_LEN);
-		assert_int_equal(cn_aes_gcm_cipher_init(&cipher, vectors[i].cipher), 0);
+		assert_int_equal(cn_aes_gcm_cipher_init(&cipher, vectors[i].cipher, NULL), 0);
 		assert_int_equal(cn_aes_gcm_init(&g, &cipher), 0);
 		cn_aes_gcm_set_key(&g, key);
 		for (uint32_t round = 0; round < 2; round++) {
 			cn_aes_gcm_seal(&g, nonce, clear, len, data);
 			assert_memory_equal(data, expected, len + CN_AES_GCM_TAG_LEN);
-			assert_true(cn_aes_gcm_open(&g, nonce, data, len));
+			assert_true(cn_aes_gcm_open(&g, nonce, data, len, data));
 			assert_memory_equal(data, clear, len);
-			assert_false(cn_aes_gcm_open(&g, nonce, data, len));
+			assert_false(cn_aes_gcm_open(&g, nonce, data, len, data));
 		}
 		cn_aes_gcm_fini(&g);
 		cn_aes_gcm_cipher_fini(&cipher);
@@ -373,7 +373,7 @@ static void key_alloc__provider_does_not_keep_keys__works_without_gcm(void **sta
 	OSSL_PROVIDER *provider;
 
 	(void)state;
-	assert_int_equal(cn_aes_gcm_cipher_init(&sound, CN_CIPHER_AES192), 0);
+	assert_int_equal(cn_aes_gcm_cipher_init(&sound, CN_CIPHER_AES192, NULL), 0);
 	assert_true(OSSL_PROVIDER_add_builtin(NULL, "quirky", quirky_provider));
 	provider = OSSL_PROVIDER_load(NULL, "quirky");
 	assert_true(EVP_set_default_properties(NULL, "?provider=quirky"));
@@ -382,6 +382,7 @@ static void key_alloc__provider_does_not_keep_keys__works_without_gcm(void **sta
 			.send = key_of(CN_CIPHER_AES192, 'k'), .shared = &a.shared};
 		struct cn_gcm sessions = {.node = 1, .ring = &ring};
 
+		assert_int_equal(cn_crypto_key_library(ring.send), CN_CRYPTO_OPENSSL);
 		assert_int_equal(cn_gcm_update(&sessions, now), quirk == KEEPS_KEY);
 		cn_crypto_key_free(ring.send);
 	}

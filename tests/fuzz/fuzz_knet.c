@@ -173,8 +173,9 @@ static void receive(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint3
 		cn_crypto_seal(key, &buf, 1);
 	}
 	n_sent = 0;
-	uint32_t n = cn_knet_rx(
-		k, &(struct cn_knet_in){buf.data, buf.len, flags & FLAG_LINK, &from}, 1, &f, now);
+	uint32_t n = cn_knet_rx(k,
+		&(struct cn_knet_in){buf.data, buf.len, flags & FLAG_LINK, &from, NULL}, 1, &f,
+		now);
 	bool changed = cn_knet_links_changed(k);
 
 	cn_assert(key == keyring.send ||

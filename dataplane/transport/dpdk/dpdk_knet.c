@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The knet form of the DPDK transport; see dpdk_knet.h. The endpoint copies in both directions,
- * because it encrypts and cuts frames, so received mbufs are freed at once.
+ * The knet form of the DPDK transport; see dpdk_knet.h. The endpoint seals a datagram in an mbuf,
+ * which all its receivers share, and opens one in the mbuf that the device has filled.
  */
 #include "dataplane/transport/dpdk/dpdk_knet.h"
 
@@ -36,14 +36,12 @@ static const struct cn_netflow *flow_to(struct cn_dpdk_port *p, const struct cn_
 static bool send_datagrams(struct cn_dpdk_port *p, struct cn_knet_out *out)
 {
 	const struct cn_netflow *flow = flow_to(p, out);
+	struct cn_frame *const *frames = cn_knet_out_frames(out);
 
-	for (; out->n != 0; out->n--, out->datagram++) {
+	for (uint32_t i = 0; out->n != 0; out->n--, out->datagram++, i++) {
 		uint32_t len = (uint32_t)out->datagram->iov_len;
-		/* Not of the data plane's pool, so that it is sent as a copy. */
-		struct cn_frame f = {.data = out->datagram->iov_base,
-			.len = len,
-			.total = len,
-			.home = CN_PLANE_CONTROL};
+		struct cn_frame *f = frames != NULL ? frames[i] : NULL;
+		struct cn_frame copied;
 		struct cn_netsum sum;
 		bool known = false;
 
@@ -57,7 +55,15 @@ static bool send_datagrams(struct cn_dpdk_port *p, struct cn_knet_out *out)
 		if (cn_nic_tx_room(p) == 0 && !cn_nic_tx_flush(p) && cn_nic_tx_room(p) == 0) {
 			return false;
 		}
-		cn_nic_tx(p, &f, flow, &sum, &known);
+		if (f == NULL) {
+			/* Not of the data plane's pool, so that it is sent as a copy. */
+			copied = (struct cn_frame){.data = out->datagram->iov_base,
+				.len = len,
+				.total = len,
+				.home = CN_PLANE_CONTROL};
+			f = &copied;
+		}
+		cn_nic_tx(p, f, flow, &sum, &known);
 	}
 	return true;
 }
@@ -85,7 +91,8 @@ uint32_t cn_dpdk_knet_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_
 
 /* Receiving. */
 
-/** Hands datagrams [n] of a port to the endpoint, and frees them. @return frames in ret [n] */
+/** Hands datagrams [n] of a port to the endpoint, which adopts some; frees the others. @return
+ * frames in ret [n] */
 static uint32_t take(struct cn_transport *t, struct cn_frame **datagram, uint32_t n,
 	struct cn_frame **ret, cn_ns now)
 {
@@ -96,27 +103,30 @@ static uint32_t take(struct cn_transport *t, struct cn_frame **datagram, uint32_
 	uint32_t n_frames = 0;
 
 	for (uint32_t i = 0; i < n; i++) {
-		const struct cn_frame *f = datagram[i];
+		struct cn_frame *f = datagram[i];
 		const struct cn_dpdk_peer *from = f->priv;
 
 		in[i] = (struct cn_knet_in){.data = f->data,
 			.len = f->total,
 			.link = f->link,
-			.from = from != NULL ? &from->addr : &stranger};
+			.from = from != NULL ? &from->addr : &stranger,
+			.frame = f};
 		if (f->next != NULL) {
 			cn_assert(f->total <= sizeof k->joined);
 			cn_frame_copy(f, 0, k->joined, f->total);
+			cn_dpdk_frame_free(f);
 			in[i].data = k->joined;
+			in[i].frame = NULL;
 		}
 		/* There is one buffer for joining, so such a datagram ends the batch. */
-		if (f->next != NULL || i + 1 == n) {
+		if (in[i].frame == NULL || i + 1 == n) {
 			n_frames += cn_knet_rx(
 				k->endpoint, in + first, i + 1 - first, ret + n_frames, now);
 			first = i + 1;
 		}
 	}
 	for (uint32_t i = 0; i < n; i++) {
-		cn_dpdk_frame_free(datagram[i]);
+		cn_dpdk_frame_free(in[i].frame);
 	}
 	return n_frames;
 }
@@ -187,7 +197,8 @@ int cn_dpdk_knet_links_set(struct cn_transport *t, const struct cn_links_conf *c
 
 int cn_dpdk_knet_open(struct cn_transport *t, const struct cn_transport_conf *conf)
 {
-	struct cn_knet_driver driver = {.send = send_all, .env = t, .stats = &t->stats};
+	struct cn_knet_driver driver = {
+		.send = send_all, .env = t, .stats = &t->stats, .sends_frames = true};
 
 	t->knet = calloc(1, sizeof *t->knet);
 	if (t->knet == NULL) {

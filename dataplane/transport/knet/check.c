@@ -31,6 +31,7 @@ static void check_batch(const struct cn_knet *k)
 
 	cn_assert(b->len <= CN_KNET_BATCH_BYTES && b->n_datagrams <= CN_KNET_BATCH_DATAGRAMS);
 	cn_assert(b->n_outs <= CN_KNET_BATCH_OUTS);
+	cn_assert((b->n_held == 0 || b->n_outs != 0) && k->direct.n_held == 0);
 	for (const struct cn_knet_out *out = b->out; out < b->out + b->n_outs; out++) {
 		cn_assert(out->n != 0 && out->n <= b->n_datagrams && k->slot_of[out->node] != 0);
 		cn_assert(out->to == &k->peer[k->slot_of[out->node] - 1].path[out->link].addr);

@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/knet/endpoint.h"
 
+#include "dataplane/transport/knet/seal.h"
 #include "dataplane/transport/knet/state.h"
 #include "rings/base/assert.h"
 
@@ -130,7 +131,7 @@ static void apply_settings(struct cn_knet *k)
 		cn_knet_linkstate_choose(&p->links, &k->conf);
 		cn_knet_ping_search(k, p);
 	}
-	k->batch.n_outs = 0;
+	cn_knet_seal_release(k, &k->batch);
 	k->due_at = 0;
 	cn_knet_refresh(k);
 	cn_knet_report_publish(k);
@@ -304,6 +305,7 @@ uint32_t cn_knet_links_to(struct cn_knet *k, uint32_t node)
 void cn_knet_close(struct cn_knet *k)
 {
 	if (k != NULL) {
+		cn_knet_seal_release(k, &k->batch);
 		(void)cn_loop_drop(&k->loop, k->pool); /* however many there were */
 		free(k);
 	}

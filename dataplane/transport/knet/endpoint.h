@@ -17,6 +17,7 @@
 
 struct cn_decompress;
 struct cn_knet;
+struct cn_knet_sealed;
 struct cn_loop;
 
 /** Datagrams that one call of cn_knet_rx() takes. */
@@ -24,7 +25,8 @@ struct cn_loop;
 
 /** Datagrams for one address, to be sent in order. */
 struct cn_knet_out {
-	const struct iovec *datagram; /**< [n] UDP payloads; valid during the call only */
+	const struct iovec *datagram;       /**< [n] UDP payloads; valid during the call only */
+	const struct cn_knet_sealed *batch; /**< for cn_knet_out_frames() */
 	uint32_t n;
 	uint32_t n_failed; /**< of those that were dealt with, how many could not be sent */
 	uint32_t node;
@@ -33,6 +35,15 @@ struct cn_knet_out {
 	bool direct;              /**< of tx_direct(); alone in its call, and never offered again */
 	const struct cn_addr *to; /**< the node's address on that link */
 };
+
+/**
+ * For a driver with `sends_frames`.
+ *
+ * @return [out->n] for each datagram that is left, the frame that is exactly that datagram, or
+ * NULL. They are lent as to tx(), and other outs may have them too. NULL: none has a frame
+ * @role owner
+ */
+struct cn_frame *const *cn_knet_out_frames(const struct cn_knet_out *out);
 
 /**
  * Sends datagrams, with "don't fragment" set. For those that it has dealt with it advances
@@ -49,6 +60,9 @@ struct cn_knet_in {
 	uint32_t len;
 	uint8_t link;               /**< that it came in by */
 	const struct cn_addr *from; /**< its source; the port does not matter */
+	/** The frame that is exactly `data`, of the pool's source and not adopted yet; or NULL. Set
+	 * to NULL if the endpoint has adopted it for the message in it. */
+	struct cn_frame *frame;
 };
 
 /** What a driver provides. */
@@ -57,6 +71,8 @@ struct cn_knet_driver {
 	void *env;
 	struct cn_transport_stats *stats; /**< the endpoint counts all but calls and rx_errors */
 	struct cn_decompress *decompress; /**< NULL: compressed messages are dropped */
+	bool sends_frames; /**< it sends the pool's frames without a copy, so they are sealed there
+			    */
 };
 
 /**
@@ -116,8 +132,8 @@ struct cn_loop *cn_knet_loop(struct cn_knet *k);
  * @return number of frames, or of data packets thrown away
  * @role owner
  */
-uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
-	struct cn_frame **ret, cn_ns now);
+uint32_t cn_knet_rx(
+	struct cn_knet *k, struct cn_knet_in *in, uint32_t n, struct cn_frame **ret, cn_ns now);
 
 /** @return when cn_knet_on_time() is due; any other call may change it. @role owner */
 cn_ns cn_knet_deadline(const struct cn_knet *k);

@@ -62,17 +62,61 @@ static bool is_from_sender(const struct cn_knet *k, const struct cn_knet_peer *p
 					    : !k->only_listed || (links >> packet->link & 1) != 0;
 }
 
+/** What is known of a datagram before its turn. */
+enum tried {
+	UNTRIED,
+	OPENED, /**< by the configured cipher and hash */
+	REFUSED
+};
+
+/** A datagram on its way to a packet. */
+struct opening {
+	struct cn_crypto_buf buf;
+	enum tried tried;
+};
+
+/**
+ * Opens together the datagrams that can only be of the one configured key, which lets their HMACs
+ * be computed side by side. During a key change each datagram may change what the next one needs.
+ */
+static void open_burst(struct cn_knet *k, struct opening *o, uint32_t n)
+{
+	struct cn_crypto_buf bufs[CN_KNET_RX_BATCH];
+	struct opening *of[CN_KNET_RX_BATCH];
+	uint32_t n_bufs = 0;
+	uint64_t opened;
+
+	if (k->keyring->send == NULL || k->keyring->phase != CN_KEYRING_STEADY) {
+		return;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		if (cn_gcm_claimed_sender(o[i].buf.data, o[i].buf.len) == 0) {
+			bufs[n_bufs] = o[i].buf;
+			of[n_bufs++] = &o[i];
+		}
+	}
+	opened = n_bufs != 0 ? cn_keyring_open_burst(k->keyring, bufs, n_bufs) : 0;
+	for (uint32_t i = 0; i < n_bufs; i++) {
+		*of[i] = (struct opening){bufs[i], (opened >> i & 1) != 0 ? OPENED : REFUSED};
+	}
+}
+
 /**
  * @param ret_sealer the node whose session has opened it; NULL: it has another form
  * @return false: dropped and counted
  */
-static bool open_datagram(struct cn_knet *k, const struct cn_knet_in *in, struct cn_crypto_buf *buf,
+static bool open_datagram(struct cn_knet *k, const struct cn_knet_in *in, struct opening *o,
 	struct cn_knet_peer **ret_sealer)
 {
-	struct cn_knet_peer *p = cn_knet_peer(k, cn_gcm_claimed_sender(in->data, in->len));
+	struct cn_crypto_buf *buf = &o->buf;
+	struct cn_knet_peer *p = o->tried == UNTRIED
+					 ? cn_knet_peer(k, cn_gcm_claimed_sender(in->data, in->len))
+					 : NULL;
 	enum cn_gcm_opened opened =
 		p != NULL ? cn_gcm_open(&k->sessions, &p->sessions, p->node, buf) : CN_GCM_UNNAMED;
-	bool refused = opened == CN_GCM_UNNAMED && !cn_keyring_open(k->keyring, buf);
+	bool refused = o->tried == UNTRIED
+			       ? opened == CN_GCM_UNNAMED && !cn_keyring_open(k->keyring, buf)
+			       : o->tried == REFUSED;
 
 	/* An unknown session is no sign of a wrong key: this node may have restarted. */
 	if (refused && p != NULL) {
@@ -101,22 +145,21 @@ static bool suits_session(const struct cn_knet_peer *sealer, const struct cn_kne
  *
  * @return its sender; NULL: dropped and counted
  */
-static struct cn_knet_peer *admit(
-	struct cn_knet *k, const struct cn_knet_in *in, struct cn_knet_packet *ret)
+static struct cn_knet_peer *admit(struct cn_knet *k, const struct cn_knet_in *in, struct opening *o,
+	struct cn_knet_packet *ret)
 {
-	struct cn_crypto_buf buf = {.data = in->data, .len = in->len};
 	struct cn_link_counters *c;
 	struct cn_knet_peer *sealer;
 	struct cn_knet_peer *p;
 
 	cn_dassert(in->link < CN_LINKS_MAX);
-	if (!open_datagram(k, in, &buf, &sealer)) {
+	if (!open_datagram(k, in, o, &sealer)) {
 		return NULL;
 	}
-	if (cn_knet_wire_decode(buf.data, buf.len, ret) != CN_OK ||
+	if (cn_knet_wire_decode(o->buf.data, o->buf.len, ret) != CN_OK ||
 		(sealer != NULL && !suits_session(sealer, ret))) {
 		k->stats.rx_drop_malformed++;
-		if (buf.len == in->len) {
+		if (o->buf.len == in->len) {
 			blame_key(k, in); /* this node has none, and the sender may have one */
 		}
 		return NULL;
@@ -138,7 +181,7 @@ static struct cn_knet_peer *admit(
 	}
 	c = &p->path[ret->link].traffic[cn_knet_traffic(ret->type)];
 	c->rx_packets++;
-	c->rx_bytes += buf.len;
+	c->rx_bytes += o->buf.len;
 	return p;
 }
 
@@ -237,9 +280,34 @@ static bool decompress(struct cn_knet *k, struct cn_knet_data *d)
 	return true;
 }
 
+/** @return a message's frame: the one that it came in, or a copy. NULL: the pool is empty */
+static struct cn_frame *frame_of(
+	struct cn_knet *k, struct cn_knet_in *in, const struct cn_knet_data *d)
+{
+	enum cn_pool_class cls = cn_vital_class(d->payload, d->len);
+	struct cn_frame *f = in->frame;
+
+	if (f == NULL || d->n_fragments != 1 || d->compression != 0) {
+		f = cn_pool_alloc(k->pool, d->len, cls);
+		if (f != NULL) {
+			cn_frame_fill(f, 0, d->payload, d->len);
+		}
+		return f;
+	}
+	cn_dassert(f->data == in->data && f->len == in->len && f->next == NULL);
+	if (!cn_pool_adopt(k->pool, f, cls)) {
+		return NULL;
+	}
+	in->frame = NULL;
+	f->data += d->payload - in->data;
+	f->len = d->len;
+	f->total = d->len;
+	return f;
+}
+
 /** @return the frame that a data packet carries or completes; NULL: none */
-static struct cn_frame *take_data(
-	struct cn_knet *k, struct cn_knet_peer *p, struct cn_knet_data *d, cn_ns now)
+static struct cn_frame *take_data(struct cn_knet *k, struct cn_knet_in *in, struct cn_knet_peer *p,
+	struct cn_knet_data *d, cn_ns now)
 {
 	struct cn_transport_stats *stats = k->driver.stats;
 	struct cn_frame *f;
@@ -255,26 +323,33 @@ static struct cn_frame *take_data(
 		k->stats.rx_drop_target++;
 		return NULL;
 	}
-	f = cn_pool_alloc(k->pool, d->len, cn_vital_class(d->payload, d->len));
+	f = frame_of(k, in, d);
 	if (f == NULL) {
 		stats->rx_drop_nobuf++;
 		return NULL;
 	}
-	cn_frame_fill(f, 0, d->payload, d->len);
 	stats->rx_frames++;
 	stats->rx_bytes += d->len;
 	return f;
 }
 
-uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
-	struct cn_frame **ret, cn_ns now)
+uint32_t cn_knet_rx(
+	struct cn_knet *k, struct cn_knet_in *in, uint32_t n, struct cn_frame **ret, cn_ns now)
 {
+	struct opening openings[CN_KNET_RX_BATCH];
 	uint32_t n_frames = 0;
 
-	cn_dassert(n <= CN_KNET_RX_BATCH);
+	_Static_assert(CN_KNET_RX_BATCH <= CN_CRYPTO_BURST_MAX, "one burst opens them all");
+	cn_assert(n <= CN_KNET_RX_BATCH);
+	for (uint32_t i = 0; i < n; i++) {
+		openings[i] = (struct opening){{in[i].data, in[i].len}, UNTRIED};
+	}
+	if (n > 1) {
+		open_burst(k, openings, n);
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		struct cn_knet_packet packet;
-		struct cn_knet_peer *p = admit(k, &in[i], &packet);
+		struct cn_knet_peer *p = admit(k, &in[i], &openings[i], &packet);
 
 		if (p == NULL || !is_fresh(k, p, &packet, now)) {
 			continue;
@@ -286,7 +361,7 @@ uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
 		} else if (ret == NULL) {
 			n_frames++;
 		} else {
-			ret[n_frames] = take_data(k, p, &packet.data, now);
+			ret[n_frames] = take_data(k, &in[i], p, &packet.data, now);
 			n_frames += ret[n_frames] != NULL;
 		}
 	}

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The forms in which a batch is sealed; see seal.h.
+ * Writes and seals the datagrams of a batch; see seal.h.
  */
 #include "dataplane/transport/knet/seal.h"
 
-enum form {
-	FORM_TRAILER, /* the configured cipher and hash, for Coronet nodes; sealed in place */
-	FORM_PLAIN,   /* the same without trailers, for Corosync */
-	FORM_GCM,
-	FORM_N
-};
+#include "dataplane/transport/vital.h"
 
-void cn_knet_seal_packets(
-	struct cn_knet *k, struct cn_crypto_buf *packets, uint32_t n, struct iovec *ret)
+/** A driver copies a shorter datagram faster than a frame is taken and given back [bytes]. */
+#define FRAME_MIN 256u
+
+void cn_knet_seal_packets(struct cn_knet *k, struct cn_crypto_buf *packets, uint32_t n)
 {
 	struct cn_crypto_key *key = k->keyring->send;
 
@@ -22,76 +19,113 @@ void cn_knet_seal_packets(
 			cn_crypto_sealed_len(key, packets[i].len) - packets[i].len;
 	}
 	cn_crypto_seal(key, packets, n);
-	for (uint32_t i = 0; i < n; i++) {
-		ret[i] = (struct iovec){.iov_base = packets[i].data, .iov_len = packets[i].len};
+}
+
+/** @return a frame of one piece; NULL: the pool has none for that length */
+static struct cn_frame *take_frame(struct cn_knet *k, struct cn_knet_batch *b, uint32_t len)
+{
+	struct cn_frame *f = cn_pool_alloc(k->pool, len, CN_POOL_NORMAL);
+
+	if (f != NULL && f->next != NULL) {
+		cn_pool_put(k->pool, f);
+		return NULL;
+	}
+	b->held[b->n_held] = f;
+	b->n_held += f != NULL;
+	return f;
+}
+
+/**
+ * Gives datagram i its place. In `bytes` the datagrams adjoin, as segmentation offload needs it.
+ *
+ * @return [len]
+ */
+static uint8_t *place(struct cn_knet *k, struct cn_knet_batch *b, struct cn_knet_sealed *s,
+	uint32_t i, uint32_t len)
+{
+	struct cn_frame *f =
+		k->driver.sends_frames && len > FRAME_MIN ? take_frame(k, b, len) : NULL;
+	uint8_t *data = f != NULL ? f->data : s->bytes + s->len;
+
+	s->len += f != NULL ? 0 : len;
+	cn_dassert(s->len <= CN_KNET_BATCH_BYTES);
+	s->frame[i] = f;
+	s->datagram[i] = (struct iovec){.iov_base = data, .iov_len = len};
+	return data;
+}
+
+static uint32_t packet_len(const struct cn_knet_draft *d, bool has_trailer)
+{
+	return CN_KNET_DATA_LEN + d->data.len + (has_trailer ? CN_KNET_TRAILER : 0);
+}
+
+/** @param ret [packet_len()] */
+static inline void write_packet(
+	const struct cn_knet *k, const struct cn_knet_draft *d, bool has_trailer, uint8_t *ret)
+{
+	uint8_t *payload = ret + CN_KNET_DATA_LEN;
+
+	cn_knet_wire_encode_data((uint16_t)k->me, &d->data, ret);
+	cn_frame_copy(d->frame, d->off, payload, d->data.len);
+	if (d->off == 0 && !d->data.to_all) {
+		cn_vital_set_target(payload, d->data.len, d->trailer.to);
+	}
+	if (has_trailer) {
+		(void)cn_knet_wire_add_trailer(ret, packet_len(d, false), &d->trailer); /* known */
 	}
 }
 
-/** Copies the batch's packets without their trailers, and seals the copies. */
-static void seal_plain(struct cn_knet *k, struct cn_knet_batch *b)
+static void seal_configured(struct cn_knet *k, struct cn_knet_batch *b, enum cn_knet_form form)
 {
 	struct cn_crypto_key *key = k->keyring->send;
-	uint8_t *at = b->plain.bytes;
+	uint32_t head = cn_crypto_head(key);
+	bool has_trailer = form == CN_KNET_FORM_TRAILER;
 
 	for (uint32_t i = 0; i < b->n_datagrams; i++) {
-		struct cn_crypto_buf *copy = &b->plain.packet[i];
+		uint32_t len = packet_len(&b->draft[i], has_trailer);
+		uint8_t *data = place(k, b, &b->sealed[form], i, cn_crypto_sealed_len(key, len));
 
-		copy->data = memcpy(at + cn_crypto_head(key), b->packet[i].data, b->packet[i].len);
-		copy->len = cn_knet_wire_remove_trailer(copy->data, b->packet[i].len);
-		at += cn_crypto_sealed_len(key, copy->len);
+		b->packet[i] = (struct cn_crypto_buf){.data = data + head, .len = len};
+		write_packet(k, &b->draft[i], has_trailer, data + head);
 	}
-	cn_knet_seal_packets(k, b->plain.packet, b->n_datagrams, b->plain.datagram);
+	if (key != NULL) {
+		cn_knet_seal_packets(k, b->packet, b->n_datagrams);
+	}
 }
 
-/** The datagrams are shorter than with CBC, and must adjoin for segmentation offload. So the cipher
- * writes them to a buffer of their own. */
 static void seal_gcm(struct cn_knet *k, struct cn_knet_batch *b)
 {
-	uint8_t *at = b->gcm.bytes;
-
 	for (uint32_t i = 0; i < b->n_datagrams; i++) {
-		uint32_t len = b->packet[i].len + CN_GCM_OVERHEAD;
+		uint32_t len = packet_len(&b->draft[i], true);
+		uint8_t *data = place(k, b, &b->sealed[CN_KNET_FORM_GCM], i, len + CN_GCM_OVERHEAD);
 
-		cn_gcm_seal(&k->sessions, b->packet[i].data, b->packet[i].len, at);
-		b->gcm.datagram[i] = (struct iovec){.iov_base = at, .iov_len = len};
-		at += len;
+		write_packet(k, &b->draft[i], true, data + CN_GCM_HEAD);
+		cn_gcm_seal(&k->sessions, data + CN_GCM_HEAD, len, data);
 	}
 	k->stats.tx_gcm += b->n_datagrams;
 	k->stats.tx_sealed += b->n_datagrams;
 	k->stats.tx_sealed_overhead += (uint64_t)b->n_datagrams * CN_GCM_OVERHEAD;
 }
 
-static enum form form_for(struct cn_knet *k, uint32_t node)
-{
-	const struct cn_knet_peer *p = cn_knet_peer(k, node);
-
-	if (p->replay.state != CN_REPLAY_EPOCH) {
-		return FORM_PLAIN;
-	}
-	return cn_gcm_is_agreed(&k->sessions, &p->sessions) ? FORM_GCM : FORM_TRAILER;
-}
-
 void cn_knet_seal_batch(struct cn_knet *k, struct cn_knet_batch *b)
 {
-	const struct iovec *const datagrams[FORM_N] = {[FORM_TRAILER] = b->datagram,
-		[FORM_PLAIN] = b->plain.datagram,
-		[FORM_GCM] = b->gcm.datagram};
-	bool needed[FORM_N] = {[FORM_TRAILER] = k->keyring->send == NULL};
+	cn_dassert(b->n_held == 0);
+	for (uint32_t set = b->forms; set != 0; set &= set - 1) {
+		enum cn_knet_form form = (enum cn_knet_form)__builtin_ctz(set);
 
-	for (uint32_t i = 0; k->keyring->send != NULL && i < b->n_outs; i++) {
-		struct cn_knet_out *out = &b->out[i];
-		enum form form = form_for(k, out->node);
+		b->sealed[form].len = 0;
+		if (form == CN_KNET_FORM_GCM) {
+			seal_gcm(k, b);
+		} else {
+			seal_configured(k, b, form);
+		}
+	}
+}
 
-		out->datagram = datagrams[form] + (out->datagram - b->datagram);
-		needed[form] = true;
+void cn_knet_seal_release(struct cn_knet *k, struct cn_knet_batch *b)
+{
+	while (b->n_held != 0) {
+		cn_pool_put(k->pool, b->held[--b->n_held]);
 	}
-	if (needed[FORM_GCM]) {
-		seal_gcm(k, b);
-	}
-	if (needed[FORM_PLAIN]) {
-		seal_plain(k, b);
-	}
-	if (needed[FORM_TRAILER]) {
-		cn_knet_seal_packets(k, b->packet, b->n_datagrams, b->datagram);
-	}
+	b->n_outs = 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sending. Frames are copied into a batch as packets, which are sealed together; the same datagrams
- * go to every node and link. A batch is about what one send with segmentation offload carries, so
- * the receivers decrypt one while this node encrypts the next.
+ * Sending. Frames are cut into the packets of a batch, which seal.c writes and seals together; the
+ * same datagrams go to every node and link. A batch is about what one send with segmentation
+ * offload carries, so the receivers decrypt one while this node encrypts the next.
  */
 #include "dataplane/transport/knet/state.h"
 
@@ -12,7 +12,7 @@
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
-/** A batch that has a frame takes no further one beyond so many bytes. */
+/** A batch that fills the cipher's lanes takes no further frame beyond so many bytes. */
 #define BATCH_FULL 65000u
 /** The sequence number is announced at its multiples, or a node that gets none of the messages
  * would find it in its window again after a cycle. @source libknet: SEQ_MAX / 8 */
@@ -27,15 +27,14 @@ struct cut {
 	uint32_t bytes; /**< of their datagrams together, at most */
 };
 
-/** Ends a packet that is to be sealed. @param to as in struct cn_knet_trailer */
-static void add_trailer(struct cn_knet *k, uint32_t to, struct cn_crypto_buf *buf)
+/** @param to as in struct cn_knet_trailer. @return the next packet's; unused without a key */
+static struct cn_knet_trailer next_trailer(struct cn_knet *k, uint32_t to)
 {
-	if (k->keyring->send != NULL) {
-		buf->len = cn_knet_wire_add_trailer(buf->data, buf->len,
-			&(struct cn_knet_trailer){.epoch = cn_keyring_epoch(k->keyring),
-				.counter = ++k->counter,
-				.to = to});
+	if (k->keyring->send == NULL) {
+		return (struct cn_knet_trailer){.to = to};
 	}
+	return (struct cn_knet_trailer){
+		.epoch = cn_keyring_epoch(k->keyring), .counter = ++k->counter, .to = to};
 }
 
 /** Whether a node gets a frame that is for all. */
@@ -107,22 +106,24 @@ void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t lin
 		memset(buf.data + buf.len, 0, len);
 	}
 	buf.len += len;
-	if (packet->has_trailer) {
+	if (packet->has_trailer && k->keyring->send != NULL) {
 		bool to_all = packet->type == CN_KNET_DATA && packet->data.to_all;
+		struct cn_knet_trailer trailer =
+			next_trailer(k, to_all ? cn_knet_receiver_bit(p->node) : p->node);
 
-		add_trailer(k, to_all ? cn_knet_receiver_bit(p->node) : p->node, &buf);
+		buf.len = cn_knet_wire_add_trailer(buf.data, buf.len, &trailer);
 	}
-	cn_knet_seal_packets(k, &buf, 1, &datagram);
+	cn_knet_seal_packets(k, &buf, 1);
+	datagram = (struct iovec){.iov_base = buf.data, .iov_len = buf.len};
 	k->driver.send(k->driver.env, &out, 1);
 	count_sent(k, c, &datagram, &out);
 	c->tx_errors += out.n;
 }
 
-static struct cn_knet_packet data_packet(const struct cn_knet *k, uint16_t seq, uint32_t to)
+struct cn_frame *const *cn_knet_out_frames(const struct cn_knet_out *out)
 {
-	return (struct cn_knet_packet){.type = CN_KNET_DATA,
-		.node = (uint16_t)k->me,
-		.data = {.seq = seq, .to_all = to == CN_TO_ALL, .n_fragments = 1}};
+	return out->batch != NULL ? out->batch->frame + (out->datagram - out->batch->datagram)
+				  : NULL;
 }
 
 static uint8_t least_loaded(const struct cn_knet_peer *p)
@@ -154,9 +155,11 @@ static uint32_t links_for(const struct cn_knet *k, struct cn_knet_peer *p)
 static void send_copy(
 	struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, const struct cn_knet_kept *m)
 {
-	struct cn_knet_packet packet = data_packet(k, m->seq, m->to);
+	const struct cn_knet_packet packet = {.type = CN_KNET_DATA,
+		.node = (uint16_t)k->me,
+		.has_trailer = p->replay.state == CN_REPLAY_EPOCH,
+		.data = {.seq = m->seq, .to_all = m->to == CN_TO_ALL, .n_fragments = 1}};
 
-	packet.has_trailer = p->replay.state == CN_REPLAY_EPOCH;
 	cn_knet_send_single(k, p, link, &packet, m->bytes, m->len);
 }
 
@@ -219,19 +222,22 @@ static struct cut cut_of(const struct cn_knet *k, uint32_t size, uint32_t len)
 
 /** Ordered frames are requested again by the token, and those outside the ring repeat themselves.
  */
-static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *message, cn_ns now)
+static void keep(struct cn_knet *k, const struct cn_tx *tx, cn_ns now)
 {
-	uint32_t len = cn_frame_len(tx->frame);
+	const struct cn_frame *f = tx->frame;
 
-	if (len <= CN_KNET_KEPT_LEN && cn_vital_class(message, len) == CN_POOL_RESERVE &&
-		!cn_vital_is_outside_ring(tx->frame)) {
+	if (f->total <= CN_KNET_KEPT_LEN && cn_vital_class(f->data, f->len) == CN_POOL_RESERVE &&
+		!cn_vital_is_outside_ring(f)) {
 		struct cn_knet_kept *m = &k->kept[k->n_kept++ % CN_KNET_KEPT];
 
 		m->at = now;
 		m->to = tx->to;
-		m->len = len;
+		m->len = f->total;
 		m->seq = k->seq;
-		memcpy(m->bytes, message, len);
+		cn_frame_copy(f, 0, m->bytes, m->len);
+		if (tx->to != CN_TO_ALL) {
+			cn_vital_set_target(m->bytes, m->len, tx->to);
+		}
 		spread_retransmission(k, m);
 	}
 }
@@ -240,34 +246,23 @@ static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *messa
 static void add_packets(struct cn_knet *k, struct cn_knet_batch *b, const struct cn_tx *tx,
 	struct cut cut, cn_ns now)
 {
-	struct cn_crypto_key *key = k->keyring->send;
-	const struct cn_knet_peer *to = cn_knet_peer(k, tx->to);
-	struct cn_knet_packet packet;
-
 	k->seq = k->seq == UINT16_MAX ? 1 : k->seq + 1;
-	packet = data_packet(k, k->seq, tx->to);
-	packet.data.n_fragments = (uint8_t)cut.n;
 	k->stats.tx_fragmented += cut.n > 1;
-	cn_dassert(cut.n <= CN_KNET_FRAGMENTS_MAX && b->len + cut.bytes <= CN_KNET_BATCH_BYTES);
+	b->len += cut.bytes;
+	cn_dassert(cut.n <= CN_KNET_FRAGMENTS_MAX && b->len <= CN_KNET_BATCH_BYTES);
 	cn_dassert(b->n_datagrams + cut.n <= CN_KNET_BATCH_DATAGRAMS);
-	for (uint32_t i = 0; i < cut.n; i++) {
-		struct cn_crypto_buf *buf = &b->packet[b->n_datagrams++];
-		uint32_t len = CN_MIN(cut.size, cn_frame_len(tx->frame) - i * cut.size);
-		uint8_t *payload;
-
-		packet.data.fragment = cut.n > 1 ? (uint8_t)(i + 1) : 0;
-		buf->data = b->bytes + b->len + cn_crypto_head(key);
-		payload = buf->data + cn_knet_wire_encode(&packet, buf->data);
-		buf->len = CN_KNET_DATA_LEN + len;
-		cn_frame_copy(tx->frame, i * cut.size, payload, len);
-		if (i == 0 && to != NULL) {
-			cn_vital_set_target(payload, len, to->node);
-		}
-		if (cut.n == 1) {
-			keep(k, tx, payload, now);
-		}
-		add_trailer(k, b->receivers, buf);
-		b->len += cn_crypto_sealed_len(key, buf->len);
+	if (cut.n == 1) {
+		keep(k, tx, now);
+	}
+	for (uint32_t i = 0, off = 0; i < cut.n; i++, off += cut.size) {
+		b->draft[b->n_datagrams++] = (struct cn_knet_draft){.frame = tx->frame,
+			.off = off,
+			.data = {.seq = k->seq,
+				.to_all = tx->to == CN_TO_ALL,
+				.n_fragments = (uint8_t)cut.n,
+				.fragment = cut.n > 1 ? (uint8_t)(i + 1) : 0,
+				.len = CN_MIN(cut.size, cn_frame_len(tx->frame) - off)},
+			.trailer = next_trailer(k, b->receivers)};
 	}
 }
 
@@ -278,6 +273,8 @@ static void add_outs(struct cn_knet *k, struct cn_knet_batch *b, struct cn_knet_
 	uint32_t first, cn_ns now)
 {
 	uint32_t n = b->n_datagrams - first;
+	enum cn_knet_form form = cn_knet_seal_form(k, p);
+	const struct iovec *datagram = &b->sealed[form].datagram[first];
 
 	/* Until a node has answered a ping, it is not known whether it wants trailers. */
 	if (p->replay.state == CN_REPLAY_UNKNOWN && cn_keyring_authenticates(k->keyring)) {
@@ -292,12 +289,14 @@ static void add_outs(struct cn_knet *k, struct cn_knet_batch *b, struct cn_knet_
 		if (k->interface_mtu[link] == 0) {
 			k->driver.stats->tx_down += n;
 		} else if (path->out < b->n_outs && last->to == &path->addr &&
-			   last->datagram + last->n == &b->datagram[first]) {
+			   last->datagram + last->n == datagram) {
 			last->n += n;
 		} else {
 			cn_dassert(b->n_outs < CN_KNET_BATCH_OUTS);
+			b->forms |= 1u << form;
 			path->out = b->n_outs++;
-			b->out[path->out] = (struct cn_knet_out){.datagram = &b->datagram[first],
+			b->out[path->out] = (struct cn_knet_out){.datagram = datagram,
+				.batch = &b->sealed[form],
 				.n = n,
 				.node = p->node,
 				.link = (uint8_t)link,
@@ -355,10 +354,23 @@ static bool route(struct cn_knet *k, const struct cn_tx *tx)
 	return p != NULL;
 }
 
-static bool is_full(const struct cn_knet_batch *b, struct cut next)
+static bool is_full(const struct cn_knet *k, const struct cn_knet_batch *b, struct cut next)
 {
-	return b->len + next.bytes > BATCH_FULL ||
+	/* With segmentation offload a batch of one send is worth more than full lanes. */
+	bool may_end = k->driver.sends_frames ? b->n_datagrams % CN_CRYPTO_LANES == 0
+					      : b->n_datagrams >= CN_CRYPTO_LANES;
+
+	return b->len + next.bytes >
+		       (may_end && b->n_datagrams != 0 ? BATCH_FULL : CN_KNET_BATCH_BYTES) ||
 	       b->n_datagrams + next.n > CN_KNET_BATCH_DATAGRAMS;
+}
+
+static void begin_batch(struct cn_knet_batch *b)
+{
+	cn_dassert(b->n_outs == 0);
+	b->len = 0;
+	b->n_datagrams = 0;
+	b->forms = 0;
 }
 
 /** Fills the empty batch. @return frames taken, at least one */
@@ -369,9 +381,8 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 	uint32_t first = 0; /* datagram of the run of frames with the same receivers */
 	uint32_t i = 0;
 
-	cn_dassert(b->n_outs == 0 && n != 0);
-	b->len = 0;
-	b->n_datagrams = 0;
+	cn_dassert(n != 0);
+	begin_batch(b);
 	b->receivers = receivers_of(k, tx);
 	for (; i < n; i++) {
 		struct cut cut = cut_of(k, size, cn_frame_len(tx[i].frame));
@@ -381,7 +392,7 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 			first = b->n_datagrams;
 			b->receivers = receivers_of(k, &tx[i]);
 		}
-		if (i != 0 && (is_full(b, cut) ||
+		if (i != 0 && (is_full(k, b, cut) ||
 				      b->n_outs + k->n_peers * CN_LINKS_MAX > CN_KNET_BATCH_OUTS)) {
 			break;
 		}
@@ -448,8 +459,14 @@ bool cn_knet_send_flush(struct cn_knet *k, cn_ns now)
 		}
 	}
 	b->congested &= (uint8_t) ~(used & ~full);
-	k->driver.stats->tx_again += b->n_outs != 0;
-	return b->n_outs == 0;
+	if (b->n_outs != 0) {
+		k->driver.stats->tx_again++;
+		return false;
+	}
+	if (b->n_held != 0) {
+		cn_knet_seal_release(k, b);
+	}
+	return true;
 }
 
 static void before_data(struct cn_knet *k, cn_ns now)
@@ -493,9 +510,7 @@ static uint32_t fill_direct(
 	uint32_t size = cn_knet_packet_max(k, k->datagram_max) - CN_KNET_DATA_LEN;
 	uint32_t at = first;
 
-	b->len = 0;
-	b->n_datagrams = 0;
-	b->n_outs = 0;
+	begin_batch(b);
 	b->receivers = 0;
 	for (uint32_t i = 0; i < burst->n_to; i++) {
 		b->receivers |= cn_knet_receiver_bit(burst->to[i]);
@@ -503,7 +518,7 @@ static uint32_t fill_direct(
 	for (; at < burst->n; at++) {
 		struct cut cut = cut_of(k, size, cn_frame_len(burst->frame[at]));
 
-		if (at != first && is_full(b, cut)) {
+		if (at != first && is_full(k, b, cut)) {
 			break;
 		}
 		add_packets(k, b, &(struct cn_tx){.frame = burst->frame[at], .to = CN_TO_ALL}, cut,
@@ -545,6 +560,7 @@ static uint32_t send_direct(struct cn_knet *k)
 			best = 0;
 		}
 	}
+	cn_knet_seal_release(k, b);
 	return total;
 }
 

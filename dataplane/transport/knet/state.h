@@ -4,7 +4,7 @@
  *
  *   endpoint.c  settings: nodes, links, interfaces; the length of packets
  *   send.c      frames to datagrams, in batches
- *   seal.c      the encryption of a batch, in each form that a receiver needs
+ *   seal.c      the datagrams of a batch, in each form that a receiver needs
  *   receive.c   datagrams to frames
  *   ping.c      pings, probes and their timers
  *   offer.c     the agreement on AES-GCM
@@ -25,8 +25,9 @@
 #include "dataplane/transport/knet/window.h"
 #include "dataplane/transport/loop.h"
 
-/** Most of one batch. The longest message fits, in fragments for the narrowest path. */
-#define CN_KNET_BATCH_BYTES     (2 * CN_KNET_MESSAGE_MAX)
+/** Most of one batch. The longest message fits, in fragments for the narrowest path, and so do
+ * CN_CRYPTO_LANES jumbo frames. */
+#define CN_KNET_BATCH_BYTES     (3 * CN_KNET_MESSAGE_MAX)
 #define CN_KNET_BATCH_DATAGRAMS 256u
 #define CN_KNET_BATCH_OUTS      (2 * CN_NODES_MAX * CN_LINKS_MAX)
 
@@ -60,31 +61,49 @@ struct cn_knet_peer {
 	struct cn_gcm_peer sessions;
 };
 
+/** How a datagram is sealed. */
+enum cn_knet_form {
+	CN_KNET_FORM_PLAIN,   /**< as libknet does: with the configured cipher and hash, if any */
+	CN_KNET_FORM_TRAILER, /**< the same with a trailer, for Coronet nodes */
+	CN_KNET_FORM_GCM,     /**< with a trailer, for nodes that have agreed on AES-GCM */
+	CN_KNET_FORM_N
+};
+
+/** A data packet that is not written yet. */
+struct cn_knet_draft {
+	const struct cn_frame *frame; /**< has its payload: `data.len` bytes from `off` on */
+	uint32_t off;
+	struct cn_knet_data data;
+	struct cn_knet_trailer trailer;
+};
+
+/** The datagrams of a batch in one form. */
+struct cn_knet_sealed {
+	uint32_t len; /**< used of `bytes` */
+	struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
+	struct cn_frame *frame[CN_KNET_BATCH_DATAGRAMS]; /**< that holds it; NULL: `bytes` does */
+	uint8_t bytes[CN_KNET_BATCH_BYTES];
+};
+
 /** Datagrams on their way to the driver. */
 struct cn_knet_batch {
-	uint32_t len;
+	uint32_t len; /**< of the datagrams in any one form, at most */
 	uint32_t n_datagrams;
 	uint32_t receivers; /**< `to` of the trailers that are being added */
+	uint32_t forms;     /**< the set that the outs need */
 	uint32_t n_outs;    /**< between two calls: those that the driver has left */
-	uint8_t congested;  /**< links for which nothing is held back, as they took too long */
-	cn_ns offered_at;   /**< when the driver was last called */
-	cn_ns moved_at;     /**< when the driver last took something */
-	struct cn_crypto_buf packet[CN_KNET_BATCH_DATAGRAMS];
-	struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
+	uint32_t n_held;
+	uint8_t congested; /**< links for which nothing is held back, as they took too long */
+	cn_ns offered_at;  /**< when the driver was last called */
+	cn_ns moved_at;    /**< when the driver last took something */
+	struct cn_knet_draft draft[CN_KNET_BATCH_DATAGRAMS];
+	struct cn_crypto_buf
+		packet[CN_KNET_BATCH_DATAGRAMS]; /**< of the form that is being sealed */
+	struct cn_frame
+		*held[CN_KNET_FORM_N * CN_KNET_BATCH_DATAGRAMS]; /**< [n_held] of all forms */
 	struct cn_knet_out out[CN_KNET_BATCH_OUTS];
 	const struct iovec *offered[CN_KNET_BATCH_OUTS]; /**< where each out began */
-	uint8_t bytes[CN_KNET_BATCH_BYTES];
-	/** The same packets without trailers, for the Corosync nodes of an encrypted ring. */
-	struct {
-		struct cn_crypto_buf packet[CN_KNET_BATCH_DATAGRAMS];
-		struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
-		uint8_t bytes[CN_KNET_BATCH_BYTES];
-	} plain;
-	/** The same packets, for the nodes that have agreed on AES-GCM. */
-	struct {
-		struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
-		uint8_t bytes[CN_KNET_BATCH_BYTES];
-	} gcm;
+	struct cn_knet_sealed sealed[CN_KNET_FORM_N];
 };
 
 /** A message that only a timeout would repeat; it is sent again when its link is left. */

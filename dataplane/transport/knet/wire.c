@@ -118,23 +118,34 @@ enum cn_verdict cn_knet_wire_decode(const uint8_t *bytes, uint32_t len, struct c
 	return ret->link < CN_LINKS_MAX ? CN_OK : CN_DROP_FIELD;
 }
 
+void cn_knet_wire_encode_data(uint16_t node, const struct cn_knet_data *d, uint8_t *dst)
+{
+	const uint16_t words[] = {
+		htobe16(VERSION << 8 | CN_KNET_DATA), htobe16(node), 0, htobe16(d->seq)};
+
+	memcpy(dst, words, sizeof words);
+	dst += sizeof words;
+	*dst++ = d->compression;
+	*dst++ = 0;
+	*dst++ = d->to_all;
+	*dst++ = d->n_fragments;
+	*dst++ = d->fragment;
+	*dst = d->channel;
+}
+
 uint32_t cn_knet_wire_encode(const struct cn_knet_packet *p, uint8_t *dst)
 {
 	struct cn_wr w = cn_wr_init(dst, CN_KNET_PING_LEN);
 
+	if (p->type == CN_KNET_DATA) {
+		cn_knet_wire_encode_data(p->node, &p->data, dst);
+		return CN_KNET_DATA_LEN;
+	}
 	cn_wr_u8(&w, VERSION);
 	cn_wr_u8(&w, (uint8_t)p->type);
 	write_be16(&w, p->node);
 	cn_wr_zero(&w, 2);
-	if (p->type == CN_KNET_DATA) {
-		write_be16(&w, p->data.seq);
-		cn_wr_u8(&w, p->data.compression);
-		cn_wr_zero(&w, 1);
-		cn_wr_u8(&w, p->data.to_all);
-		cn_wr_u8(&w, p->data.n_fragments);
-		cn_wr_u8(&w, p->data.fragment);
-		cn_wr_u8(&w, p->data.channel);
-	} else if (p->type == CN_KNET_PING || p->type == CN_KNET_PONG) {
+	if (p->type == CN_KNET_PING || p->type == CN_KNET_PONG) {
 		cn_wr_u8(&w, p->link);
 		cn_wr_copy(&w, p->ping.echo, sizeof p->ping.echo);
 		write_be16(&w, p->ping.seq);
@@ -155,10 +166,4 @@ uint32_t cn_knet_wire_add_trailer(uint8_t *packet, uint32_t len, const struct cn
 	packet[FLAGS_AT] = FLAG_TRAILER;
 	memcpy(packet + len, words, sizeof(words));
 	return len + CN_KNET_TRAILER;
-}
-
-uint32_t cn_knet_wire_remove_trailer(uint8_t *packet, uint32_t len)
-{
-	packet[FLAGS_AT] = 0;
-	return len - CN_KNET_TRAILER;
 }

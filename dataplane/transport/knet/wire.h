@@ -102,6 +102,9 @@ CN_MUST_CHECK enum cn_verdict cn_knet_wire_decode(
  */
 uint32_t cn_knet_wire_encode(const struct cn_knet_packet *p, uint8_t *dst);
 
+/** cn_knet_wire_encode() for data. @param dst [CN_KNET_DATA_LEN]. @role any */
+void cn_knet_wire_encode_data(uint16_t node, const struct cn_knet_data *d, uint8_t *dst);
+
 /** @return a node's bit in a set of receivers; ids 32 apart share one. @role any */
 static inline uint32_t cn_knet_receiver_bit(uint32_t node)
 {
@@ -110,8 +113,5 @@ static inline uint32_t cn_knet_receiver_bit(uint32_t node)
 
 /** Appends a trailer to the whole packet[len]. @return its new length. @role any */
 uint32_t cn_knet_wire_add_trailer(uint8_t *packet, uint32_t len, const struct cn_knet_trailer *t);
-
-/** Undoes that. @return the packet's new length. @role any */
-uint32_t cn_knet_wire_remove_trailer(uint8_t *packet, uint32_t len);
 
 #endif

@@ -202,6 +202,11 @@ static void send_datagrams(void *env, struct cn_knet_out *out, uint32_t n)
 
 	for (struct cn_knet_out *o = out; o < out + n; o++) {
 		for (; o->n != 0; o->n--, o->datagram++) {
+			struct cn_frame *const *f = cn_knet_out_frames(o);
+
+			cn_assert(f == NULL || *f == NULL ||
+				  ((*f)->data == o->datagram->iov_base &&
+					  (*f)->len == o->datagram->iov_len));
 			full[o->link] = full[o->link] || cn_rng_chance(&w->rng, w->noise.full);
 			if (full[o->link]) {
 				break;
@@ -349,7 +354,10 @@ static void start_node(struct cn_knet_world *w, uint32_t idx)
 	const struct cn_pool_conf pool = {
 		.n = 64, .n_reserve = 1, .elem_size = CN_POOL_ELEM, .home = CN_PLANE_DATA};
 	struct cn_knet_world_node *node = &w->node[idx];
-	struct cn_knet_driver driver = {.send = send_datagrams, .env = node, .stats = &node->stats};
+	struct cn_knet_driver driver = {.send = send_datagrams,
+		.env = node,
+		.stats = &node->stats,
+		.sends_frames = idx % 2 == 0};
 	struct cn_peer peers[CN_KNET_WORLD_NODES] = {0};
 	struct cn_links_conf links = w->links;
 	void *mem = aligned_alloc(CN_CACHE_LINE, cn_pool_size(&pool));

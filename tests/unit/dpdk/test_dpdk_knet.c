@@ -33,6 +33,7 @@ static struct {
 	struct cn_pool *pool;
 	struct cn_transport_stats stats;
 	struct cn_netwire_self sends_as;
+	bool forges;      /**< it flips a bit of each datagram */
 	uint32_t longest; /**< IP packet that it has received [bytes] */
 } peer;
 
@@ -66,6 +67,7 @@ static void peer_sends(void *env, struct cn_knet_out *out, uint32_t n)
 			struct cn_netsum sum = {0};
 
 			memcpy(frame + flow.len, o->datagram->iov_base, len);
+			frame[flow.len + len / 2] ^= peer.forges;
 			cn_netsum_add(&sum, frame + flow.len, len);
 			cn_netflow_write(&flow, frame, len, 1, CN_NETFLOW_DF, &sum);
 			fake_receive(x->device, frame, flow.len + len);
@@ -254,6 +256,65 @@ static void receive__in_the_clear_or_from_a_stranger__is_dropped(void **state)
 	assert_int_equal(link_status(NULL)->rx_bad_key, 1);
 }
 
+/** Sends frames that fill their packets, and returns how many of them node 1 has copied. */
+static uint64_t copies_of_burst(uint32_t n)
+{
+	struct cn_frame f = {.data = message, .len = x->caps.mcast_max, .total = x->caps.mcast_max};
+	uint64_t before = x->t->port[0].stats.tx_copied;
+	struct cn_tx tx[100];
+
+	for (uint32_t i = 0; i < n; i++) {
+		tx[i] = (struct cn_tx){.frame = &f, .to = CN_TO_ALL};
+	}
+	n_got[1] = 0;
+	assert_int_equal(cn_dpdk_ops->tx(x->t, tx, n), n);
+	before = x->t->port[0].stats.tx_copied - before;
+	for (time_t end = fixture_deadline(); n_got[1] < n;) {
+		turn(end);
+	}
+	return before;
+}
+
+static void send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty(void **state)
+{
+	struct cn_frame *taken = NULL, *f;
+
+	(void)state;
+	open_nodes(CN_FAMILY_IPV4, 1500);
+	cn_dpdk_ops->caps(x->t, &x->caps);
+	assert_in_range(copies_of_burst(100), 0, 1); /* a ping may be due */
+	while ((f = cn_pool_alloc(x->pool, 1, CN_POOL_NORMAL)) != NULL) {
+		f->next = taken;
+		taken = f;
+	}
+	assert_in_range(copies_of_burst(100), 100, 101);
+	cn_pool_put(x->pool, taken);
+}
+
+static void receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs(void **state)
+{
+	struct cn_frame *f[40];
+	uint32_t n = 0;
+
+	(void)state;
+	open_nodes(CN_FAMILY_IPV4, 1500);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(f); i++) {
+		peer.forges = i % 8 == 3;
+		send_from(2, 1000 + i, false);
+	}
+	for (time_t end = fixture_deadline(); n < CN_ARRAY_LEN(f) - 5; fixture_wait(end)) {
+		n += cn_dpdk_ops->rx(x->t, f + n, (uint32_t)CN_ARRAY_LEN(f) - n);
+	}
+	for (uint32_t i = 0, sent = 0; i < n; i++, sent++) {
+		sent += sent % 8 == 3;
+		assert_int_equal(f[i]->total, 1000 + sent);
+		assert_true(f[i]->data > f[i]->buf); /* a copy would begin there */
+		check_message(0, x->pool, f[i]);
+	}
+	assert_int_equal(cn_dpdk_ops->links_set(x->t, &links), 0); /* renews the report */
+	assert_int_equal(link_status(NULL)->rx_bad_key, 5);
+}
+
 static void device__is_reset__messages_pass_again(void **state)
 {
 	(void)state;
@@ -291,6 +352,8 @@ int main(void)
 		CASE(exchange__ipv6__short_and_fragmented),
 		CASE(exchange__packets_longer_than_an_mbuf__are_joined),
 		CASE(receive__in_the_clear_or_from_a_stranger__is_dropped),
+		CASE(send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty),
+		CASE(receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs),
 		CASE(device__is_reset__messages_pass_again),
 		CASE(links_set__other_links_than_the_ports__is_refused),
 	};

@@ -66,7 +66,10 @@ executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort
 
 # The contenders of stream/stream.h. Aeron's is compiled by perf/compare/compare.
 stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
-stream_deps += dep_dpdk.found() ? {'dpdk': dep_dpdk} : {}
+if dep_dpdk.found()
+  dep_bare_port = declare_dependency(sources: 'stream/bare_port.c', dependencies: dep_dpdk)
+  stream_deps += {'dpdk': dep_bare_port, 'floor': [dep_bare_port, dep_crypto, dep_assert_abort]}
+endif
 foreach name, deps : stream_deps
   executable('stream-' + name, 'stream/stream.c', 'stream/stream_' + name + '.c',
     include_directories: root_inc,

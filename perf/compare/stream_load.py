@@ -84,7 +84,7 @@ class Contender:
         """Returns when the next host's program may start. Host 1 comes last."""
 
     def lines(self, n_hosts: int, cases: Sequence[str], seconds: float,
-              tool: Sequence[str] = ()) -> list[dict[str, str]]:
+              tool: Sequence[str] = (), peers_tool: Sequence[str] = ()) -> list[dict[str, str]]:
         """What host 1, which runs under the tool, prints for each case. The hosts are prepared."""
         with ExitStack() as stack:
             out, errors = (stack.enter_context(tempfile.TemporaryFile("a+")) for _ in range(2))
@@ -92,7 +92,7 @@ class Contender:
                 words = {"host": host, "hosts": n_hosts, "cases": ",".join(cases),
                          "ms": round(seconds * 1e3), **self.words(host, n_hosts), **self.more}
                 process = self.bed.cluster.popen(
-                    host, [*(tool if host == 1 else ()), self.program,
+                    host, [*(tool if host == 1 else peers_tool), self.program,
                            *(f"{name}={value}" for name, value in words.items())],
                     self.environment(), stdout=out, stderr=errors)
                 stack.callback(finish, process, 0)
@@ -249,10 +249,11 @@ class Memif(Contender):
 
     setup: Setup | None = None
     socket: Path = field(default_factory=lambda: Path(isolate.directory(), "memif"))
+    buffer: int = 2048  # of the device [bytes]
 
     def device(self, host: int) -> str:
         role = "client" if host == 1 else "server"
-        return f"net_memif0,role={role},socket={self.socket},socket-abstract=no"
+        return f"net_memif0,role={role},socket={self.socket},socket-abstract=no,bsize={self.buffer}"
 
     @contextmanager
     def prepared(self, hosts: Sequence[int]) -> Iterator[None]:

@@ -205,7 +205,7 @@ __attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 		(void)flood(len, duration / 4);
 		(void)printf("per_second=%.0f", flood(len, duration));
 	} else {
-		stream_fail(name, "a case is `answer`, or a size from 64 to 65536");
+		stream_fail(name, "a case is `answer`, or a size from 64 to 1047552");
 	}
 	(void)printf(" sent=%" PRIu64 " empty=%" PRIu64 "\n", question + n_data - before, n_empty);
 }

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** The longest message [bytes]. */
-#define STREAM_SIZE_MAX 65536u
+/** The longest message, which is CORONET_MESSAGE_MAX [bytes]. */
+#define STREAM_SIZE_MAX 1047552u
 
 /** @return the value of the word NAME=VALUE on the command line; NULL: there is none */
 const char *stream_option(const char *name);

@@ -134,15 +134,26 @@ void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
 	deliver_frame(t, seq, f);
 }
 
+/** @return true if the frame was an inner fragment of a long message, and is taken */
+static bool take_inner(struct cn_totem *t, const struct cn_frame *f)
+{
+	return t->rx.in_place.sender != NULL && f->next == NULL && !is_foreign(f->data) &&
+	       f->data[HEADER_FIELD(encapsulated)] != CN_WIRE_RECOVERY &&
+	       cn_pack_receive_inner(&t->rx, f, field(f->data, HEADER_FIELD(nodeid)),
+		       t->sync_active ? CN_OUT_SYNC : CN_OUT_NORMAL);
+}
+
 void cn_deliver_run(struct cn_totem *t)
 {
 	struct cn_ring *r = t->ring;
+	bool ready = false; /* until the next message is delivered */
 	uint32_t end;
 
 	t->blocked = false;
 	if (t->conf.recovery || (t->in != NULL && !cn_install_work(t))) {
 		return;
 	}
+	cn_dassert(t->in == NULL);
 	end = CN_MUTANT(across_hole) ? r->high_seq : r->aru;
 	while (r->high_delivered != end && !t->down_wanted) {
 		uint32_t seq = r->high_delivered + 1;
@@ -153,11 +164,14 @@ void cn_deliver_run(struct cn_totem *t)
 			continue;
 		}
 		cn_assert(f != NULL);
-		if (must_wait(t, seq, f, r->stable) || !cn_deliver_ready(t)) {
+		if (must_wait(t, seq, f, r->stable) || !(ready || cn_deliver_ready(t))) {
 			break;
 		}
 		r->high_delivered = seq;
-		deliver_frame(t, seq, f);
+		ready = take_inner(t, f);
+		if (!ready) {
+			deliver_frame(t, seq, f);
+		}
 	}
 }
 
@@ -176,6 +190,19 @@ void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
 	r->last_released = seq;
 }
 
+void cn_deliver_release(struct cn_totem *t, uint32_t seq)
+{
+	struct cn_ring *r = t->ring;
+
+	if (cn_pack_rx_needs(&t->rx, seq) &&
+		r->high_seq - t->rx.in_place.seq + r->limits.window_size < r->win.max_held / 2) {
+		seq = t->rx.in_place.seq - 1;
+	}
+	if (cn_seq_lt(r->last_released, seq)) {
+		cn_deliver_free(t, r, seq);
+	}
+}
+
 void cn_deliver_token(struct cn_totem *t, uint32_t aru)
 {
 	struct cn_ring *r = t->ring;
@@ -189,6 +216,6 @@ void cn_deliver_token(struct cn_totem *t, uint32_t aru)
 		r->stable = stable;
 	}
 	if (!t->conf.recovery && cn_seq_lt(r->last_released, unneeded)) {
-		cn_deliver_free(t, r, unneeded);
+		cn_deliver_release(t, unneeded);
 	}
 }

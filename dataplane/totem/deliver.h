@@ -75,4 +75,12 @@ void cn_deliver_token(struct cn_totem *t, uint32_t aru);
  */
 void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq);
 
+/**
+ * cn_deliver_free() for the frames of the running ring up to seq, which no member needs. Those of
+ * an unfinished long message stay while the window has ample room, which spares it a copy.
+ *
+ * @role owner of t
+ */
+void cn_deliver_release(struct cn_totem *t, uint32_t seq);
+
 #endif

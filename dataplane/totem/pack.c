@@ -154,6 +154,30 @@ void cn_pack_tx_alone(struct cn_pack_tx *tx)
 	tx->alone = tx->off != 0;
 }
 
+/** Numbers count along one message; they are 1 to 255. */
+static uint8_t next_fragment(uint8_t number)
+{
+	return number == UINT8_MAX ? 1 : number + 1;
+}
+
+bool cn_pack_fill_inner(struct cn_pack_tx *tx, const struct cn_out *m, uint8_t *dst, uint32_t cap)
+{
+	const uint16_t len = (uint16_t)(cap - CN_PACK_WIRE_SINGLE_AT);
+	const uint32_t off = tx->off;
+	const uint8_t cont = tx->cont;
+
+	cn_dassert(off != 0 && cont != 0 && cap >= 16);
+	if (off < m->head_len || off + len >= m->head_len + m->body_len) {
+		return false;
+	}
+	tx->off = off + len;
+	tx->cont = next_fragment(cont);
+	tx->guess = 1;
+	dst += cn_pack_wire_encode(dst, tx->cont, cont, &len, 1);
+	memcpy(dst, m->body + (off - m->head_len), len);
+	return true;
+}
+
 void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8_t *dst,
 	uint32_t cap, struct cn_pack_filled *ret)
 {
@@ -187,8 +211,7 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		}
 		tx->off += n;
 		if (tx->off < m->head_len + m->body_len) {
-			/* Numbers count along one message; they are 1 to 255. */
-			frag = k.count == 1 && cont != 0 ? (uint8_t)(cont % 255u + 1u) : 1;
+			frag = k.count == 1 ? next_fragment(cont) : 1;
 			break;
 		}
 		tx->off = 0;

@@ -12,6 +12,7 @@
 #define CN_PACK_H
 
 #include "dataplane/totem/ring.h"
+#include "dataplane/totem/seq.h"
 #include "dataplane/totem/totem.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
@@ -74,8 +75,8 @@ struct cn_pack_sender {
 #define CN_PACK_NONE 0xFFFFu
 #define CN_PACK_HASH 512u
 
-/** Fragments that stay in their frames, at most. */
-#define CN_PACK_FRAGMENTS 256u
+/** Fragments that stay in their frames, at most: those of the longest message, with MTU 1500. */
+#define CN_PACK_FRAGMENTS 800u
 
 /**
  * The unfinished message that grew last. Its newest fragments are still in their frames, from where
@@ -83,6 +84,7 @@ struct cn_pack_sender {
  */
 struct cn_pack_in_place {
 	struct cn_pack_sender *sender; /**< NULL: none */
+	enum cn_out_set set;           /**< the sender's */
 	uint32_t seq;                  /**< of the oldest of those frames */
 	uint32_t n;
 	struct cn_fragment of[CN_PACK_FRAGMENTS]; /**< [n] the first is what its slot has */
@@ -140,6 +142,17 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 	uint32_t cap, struct cn_pack_filled *ret);
 
 /**
+ * cn_pack_fill() for the usual packet of a long message: one fragment that neither begins nor ends
+ * it. The packet is `cap` bytes long.
+ *
+ * @param m the half-sent message
+ * @return false: the next packet is another, and nothing has changed
+ * @role owner of tx
+ */
+CN_MUST_CHECK bool cn_pack_fill_inner(
+	struct cn_pack_tx *tx, const struct cn_out *m, uint8_t *dst, uint32_t cap);
+
+/**
  * Starts the half-sent message, if any, from its beginning: receivers have dropped their part of
  * it.
  *
@@ -180,6 +193,24 @@ void cn_pack_rx_slots(struct cn_pack_rx *rx, uint8_t *const *slots, uint32_t n);
  */
 CN_MUST_CHECK enum cn_verdict cn_pack_receive(
 	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg);
+
+/**
+ * cn_pack_receive() for the usual packet of a long message: one fragment that continues the message
+ * that grew last, and does not end it. Such a packet delivers nothing.
+ *
+ * @param f in host order, and valid until cn_pack_rx_release() for its number
+ * @return false: it is another packet, and nothing has changed
+ * @role owner of rx
+ */
+CN_MUST_CHECK bool cn_pack_receive_inner(
+	struct cn_pack_rx *rx, const struct cn_frame *f, uint32_t node, enum cn_out_set set);
+
+/** @return true if cn_pack_rx_release() for seq would copy several fragments. @role owner of rx */
+static inline bool cn_pack_rx_needs(const struct cn_pack_rx *rx, uint32_t seq)
+{
+	return rx->in_place.sender != NULL && rx->in_place.n > 2 &&
+	       cn_seq_lte(rx->in_place.seq, seq);
+}
 
 /** Copies what is still needed of the frames up to seq, before they go. @role owner of rx */
 void cn_pack_rx_release(struct cn_pack_rx *rx, uint32_t seq);

@@ -85,18 +85,21 @@ CN_MUST_CHECK enum cn_verdict cn_pack_wire_decode(
 /** Where the message of a packet with one piece begins [bytes]. */
 #define CN_PACK_WIRE_SINGLE_AT (CN_PACK_WIRE_HEADER_LEN + 2u)
 
+/** Where a packet's `fragmented` is, with its `continuation` behind it [bytes]. */
+#define CN_PACK_WIRE_FRAGMENTS_AT 4u
+
 /**
- * Recognises a request or an answer: a valid packet in host order that is one whole message.
+ * Recognises a valid packet in host order with one piece: a short message, or a fragment of a long
+ * one.
  *
- * @return that message's length; 0: it is any other packet
+ * @return the piece's length; 0: it is any other packet
  * @role any
  */
-static inline uint32_t cn_pack_wire_single(const struct cn_frame *f, uint32_t off, bool foreign)
+static inline uint32_t cn_pack_wire_one_piece(const struct cn_frame *f, uint32_t off, bool foreign)
 {
 	uint32_t len = f->total - off - CN_PACK_WIRE_SINGLE_AT;
 
 	if (foreign || f->len < off + CN_PACK_WIRE_SINGLE_AT ||
-		cn_pack_wire_word(f, off + 4, false) != 0 ||
 		cn_pack_wire_word(f, off + 6, false) != 1) {
 		return 0;
 	}
@@ -104,12 +107,21 @@ static inline uint32_t cn_pack_wire_single(const struct cn_frame *f, uint32_t of
 	return cn_pack_wire_word(f, off + CN_PACK_WIRE_HEADER_LEN, false) == len ? len : 0;
 }
 
+/** @return as cn_pack_wire_one_piece(), if the piece is a whole message; else 0. @role any */
+static inline uint32_t cn_pack_wire_single(const struct cn_frame *f, uint32_t off, bool foreign)
+{
+	uint32_t len = cn_pack_wire_one_piece(f, off, foreign);
+
+	return len != 0 && cn_pack_wire_word(f, off + CN_PACK_WIRE_FRAGMENTS_AT, false) == 0 ? len
+											     : 0;
+}
+
 /** @return true if cn_pack_wire_decode() accepts the packet. @role any */
 static inline bool cn_pack_wire_is_valid(const struct cn_frame *f, uint32_t off, bool foreign)
 {
 	struct cn_pack_packet p;
 
-	return cn_pack_wire_single(f, off, foreign) != 0 ||
+	return cn_pack_wire_one_piece(f, off, foreign) != 0 ||
 	       cn_pack_wire_decode(f, off, foreign, &p) == CN_OK;
 }
 

@@ -72,6 +72,16 @@ static uint32_t room(const struct cn_totem *t)
 		CN_MIN(window - CN_MIN(outstanding, window), r->limits.max_messages));
 }
 
+/**
+ * Frames to number at once. Those of a short burst are still in the CPU's cache when they are sent
+ * and delivered. Before the token leaves, the holder sends all that it may.
+ */
+static uint32_t burst_of(const struct cn_totem *t)
+{
+	return t->conf.burst != 0 && t->park.n_wants == 0 ? CN_MIN(room(t), t->conf.burst)
+							  : room(t);
+}
+
 /** Is it time for a round? Early enough that neither the lease nor the window runs out. */
 static bool is_round_due(const struct cn_totem *t, cn_ns now)
 {
@@ -89,7 +99,8 @@ static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 	uint32_t stamp = cn_park_stamp(now);
-	bool asks = is_round_due(t, now);
+	/* Each full burst asks, so that its buffers are reused before they leave the cache. */
+	bool asks = n == t->conf.burst || is_round_due(t, now);
 
 	cn_dassert(n != 0 && n <= r->limits.max_messages);
 	for (uint32_t left = n; left-- != 0;) {
@@ -123,7 +134,7 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 	if (!may_send(t) || (!leased && !covers(t, p->lease_from, p->marked_at))) {
 		return 0;
 	}
-	n = cn_send_parked(t, &p->seq, room(t),
+	n = cn_send_parked(t, &p->seq, burst_of(t),
 		leased || CN_MUTANT(marks_ignored) ? CN_OUT_NORMAL : CN_OUT_MARKED);
 	if (n != 0) {
 		stamp_frames(t, n, now);
@@ -190,7 +201,7 @@ static cn_ns keep(struct cn_totem *t, bool sent, bool waiting, cn_ns now)
 		return run_rounds(t, waiting, now);
 	}
 	if (sent) {
-		return now + CN_US(1); /* max_messages ended the burst */
+		return now + CN_US(1); /* the burst has ended at its limit */
 	}
 	/* The pool is empty. Rounds go on: they release frames, and keep the ring alive. */
 	return cn_ns_min(run_rounds(t, false, now), now + POOL_RETRY);

@@ -49,7 +49,7 @@ void cn_park_release(struct cn_totem *t)
 	uint32_t unneeded = cn_seq_min(r->stable, r->high_delivered);
 
 	if (cn_seq_lt(r->last_released, unneeded)) {
-		cn_deliver_free(t, r, unneeded);
+		cn_deliver_release(t, unneeded);
 	}
 }
 

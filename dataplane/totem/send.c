@@ -31,11 +31,15 @@ uint32_t cn_send_backlog(struct cn_totem *t)
 	return bytes <= payload ? bytes != 0 : (bytes - 1) / payload + 1;
 }
 
-/** @param ret_drained set to true if no message is left after this frame */
+/**
+ * @param m           the set's next message
+ * @param ret_drained set to true if no message is left after this frame
+ */
 static CN_ALWAYS_INLINE struct cn_frame *make_frame(
-	struct cn_totem *t, enum cn_out_set set, bool *ret_drained)
+	struct cn_totem *t, enum cn_out_set set, const struct cn_out *m, bool *ret_drained)
 {
-	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set};
+	struct cn_pack_tx *tx = &t->tx[set_now(t)];
+	uint32_t cap = t->conf.mcast_max - CN_WIRE_MCAST_LEN;
 	struct cn_pack_filled filled;
 	struct cn_frame *f;
 	uint32_t guarantee;
@@ -46,8 +50,12 @@ static CN_ALWAYS_INLINE struct cn_frame *make_frame(
 		return NULL;
 	}
 	cn_assert(f->next == NULL && f->len >= t->conf.mcast_max);
-	cn_pack_fill(&t->tx[set_now(t)], &src, f->data + CN_WIRE_MCAST_LEN,
-		t->conf.mcast_max - CN_WIRE_MCAST_LEN, &filled);
+	if (tx->off != 0 && cn_pack_fill_inner(tx, m, f->data + CN_WIRE_MCAST_LEN, cap)) {
+		filled = (struct cn_pack_filled){.len = cap, .safe = m->safe};
+	} else {
+		cn_pack_fill(tx, &(struct cn_pack_source){.ops = t->ops, .env = t->env, .set = set},
+			f->data + CN_WIRE_MCAST_LEN, cap, &filled);
+	}
 	if (filled.len == 0) {
 		t->ops->put(t->env, f);
 		return NULL;
@@ -66,7 +74,9 @@ static CN_ALWAYS_INLINE struct cn_frame *make_frame(
 static CN_ALWAYS_INLINE struct cn_frame *next_frame(
 	struct cn_totem *t, enum cn_out_set set, bool *ret_drained)
 {
-	return t->ops->next(t->env, set) != NULL ? make_frame(t, set, ret_drained) : NULL;
+	const struct cn_out *m = t->ops->next(t->env, set);
+
+	return m != NULL ? make_frame(t, set, m, ret_drained) : NULL;
 }
 
 /** Writes what only the token gives: a frame's number, and how many we have sent before it. */

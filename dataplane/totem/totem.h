@@ -41,7 +41,8 @@ struct cn_totem_conf {
 	uint32_t window_size;  /**< totem.window_size, or 50 */
 	uint32_t max_messages; /**< totem.max_messages, or 17 */
 	uint32_t accelerated_window; /**< frames of a visit that may follow the token; 0: none */
-	uint32_t pacing_mbit;        /**< rate that the caller paces frames to; 0: none */
+	uint32_t burst; /**< frames that a parked token's holder sends at a time; 0: max_messages */
+	uint32_t pacing_mbit;     /**< rate that the caller paces frames to; 0: none */
 	uint32_t miss_count;      /**< visits at which a frame is missing before it is requested */
 	uint32_t seqno_unchanged; /**< idle rotations before the token is held */
 	uint32_t fail_recv;       /**< rotations with our aru unmoved before we give up */

@@ -10,6 +10,7 @@
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/wire_layout.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -95,6 +96,7 @@ static void add_fragment(struct cn_pack_in_place *f, struct cn_pack_sender *s,
 	if (f->sender != s || f->n == CN_PACK_FRAGMENTS) {
 		copy_fragments(f);
 		f->sender = s;
+		f->set = in->set;
 		f->seq = in->seq;
 		f->of[0] = (struct cn_fragment){.data = s->slot, .len = s->len};
 		f->n = 1;
@@ -341,6 +343,28 @@ enum cn_verdict cn_pack_receive(
 			.seq = in->seq,
 			.safe = in->safe});
 	return CN_OK;
+}
+
+bool cn_pack_receive_inner(
+	struct cn_pack_rx *rx, const struct cn_frame *f, uint32_t node, enum cn_out_set set)
+{
+	struct cn_pack_in_place *grown = &rx->in_place;
+	struct cn_pack_sender *s = grown->sender;
+	uint32_t len = cn_pack_wire_one_piece(f, CN_WIRE_MCAST_LEN, false);
+	const uint8_t *packet = f->data + CN_WIRE_MCAST_LEN;
+
+	if (len == 0 || f->next != NULL || s == NULL ||
+		(s->node != node && !CN_MUTANT(fragment_any_sender)) || grown->set != set ||
+		grown->n == CN_PACK_FRAGMENTS || s->len + f->total >= CN_SLOT_BYTES ||
+		packet[CN_PACK_WIRE_FRAGMENTS_AT] == 0 ||
+		packet[CN_PACK_WIRE_FRAGMENTS_AT + 1] != s->last) {
+		return false;
+	}
+	grown->of[grown->n++] =
+		(struct cn_fragment){.data = packet + CN_PACK_WIRE_SINGLE_AT, .len = len};
+	s->len += len;
+	s->last = packet[CN_PACK_WIRE_FRAGMENTS_AT];
+	return true;
 }
 
 void cn_pack_rx_forget(struct cn_pack_rx *rx, uint32_t node)

@@ -18,6 +18,7 @@
 	X(across_hole, "what is behind a missing frame is delivered") \
 	X(safe_early, "SAFE messages are delivered before they are stable") \
 	X(retransmit_altered, "a byte of what is sent again is changed") \
+	X(fragment_any_sender, "an inner fragment continues another sender's message") \
 	X(malformed_received, "a frame that cannot be unpacked counts as received") \
 	X(request_early, "frames are requested that may be right behind the token") \
 	X(handover_keeps_token, "a holder goes on numbering after it has handed the token over") \

@@ -152,7 +152,11 @@ static void pack__random_messages__come_out_as_they_went_in(void **state)
 		default:
 			break;
 		}
-		cn_pack_fill(&tx, &src, bytes + CN_WIRE_MCAST_LEN, 16 + below(top - 15), &f);
+		f = (struct cn_pack_filled){.len = 16 + below(top - 15), .safe = l.out.safe};
+		if (tx.off == 0 || below(2) == 0 ||
+			!cn_pack_fill_inner(&tx, &l.out, bytes + CN_WIRE_MCAST_LEN, f.len)) {
+			cn_pack_fill(&tx, &src, bytes + CN_WIRE_MCAST_LEN, f.len, &f);
+		}
 		assert_true(f.len > 10 && f.len <= top);
 		in.safe = f.safe;
 		assert_int_equal(give(&rx, &in, bytes, f.len + CN_WIRE_MCAST_LEN, &l), CN_OK);
@@ -252,41 +256,55 @@ static void draw_packet(struct drawn *p, uint8_t last, const uint8_t *noise)
 	p->data = noise + below(4096);
 }
 
+/** Two senders in two sets. Frames stay for a while, as in a window. */
 static void pack_receive__random_packets__as_the_twin(void **state)
 {
 	static struct cn_pack_rx rx;
-	static struct twin twin;
+	static struct twin twins[4];
 	static uint8_t noise[8192];
-	static uint8_t bytes[CN_WIRE_MCAST_LEN + 1024];
-	uint8_t *slot = calloc(1, CN_SLOT_BYTES);
+	static uint8_t window[16][CN_WIRE_MCAST_LEN + 1024];
+	uint8_t *slots[CN_ARRAY_LEN(twins)];
 	struct digest ours = {0}, theirs = {0};
-	uint8_t last = 0;
+	uint32_t who = 0, n_inner = 0;
 
 	(void)state;
 	for (uint32_t i = 0; i < sizeof noise; i++) {
 		noise[i] = (uint8_t)below(256);
 	}
+	for (size_t i = 0; i < CN_ARRAY_LEN(slots); i++) {
+		slots[i] = calloc(1, CN_SLOT_BYTES);
+	}
 	cn_pack_rx_init(&rx);
-	cn_pack_rx_slots(&rx, &slot, 1);
-	for (uint32_t i = 0; i < 200000; i++) {
+	cn_pack_rx_slots(&rx, slots, CN_ARRAY_LEN(slots));
+	for (uint32_t seq = 1; seq <= 200000; seq++) {
+		uint8_t *bytes = window[seq % CN_ARRAY_LEN(window)];
 		struct cn_frame f = {.data = bytes};
-		struct cn_pack_in in = {.frame = &f, .bytes = bytes, .node = 5, .member = true};
+		struct cn_pack_in in = {
+			.frame = &f, .bytes = bytes, .seq = seq, .member = true, .stays = true};
 		struct drawn p;
-		enum cn_verdict v;
 
-		draw_packet(&p, last, noise);
-		last = p.frag;
+		cn_pack_rx_release(&rx, seq - (uint32_t)CN_ARRAY_LEN(window));
+		who = below(4) == 0 ? below(CN_ARRAY_LEN(twins)) : who;
+		in.node = 5 + who % 2;
+		in.set = who / 2 == 0 ? CN_OUT_SYNC : CN_OUT_NORMAL;
+		draw_packet(&p, twins[who].last, noise);
 		f.len = f.total = CN_WIRE_MCAST_LEN + encode(&p, bytes + CN_WIRE_MCAST_LEN);
-		in.set = CN_OUT_SYNC;
-		v = cn_pack_receive(&rx, &in, digest_take, &ours);
-		assert_true(v == CN_OK || v == CN_DROP_FRAGMENT);
-		twin_receive(&twin, &p, &theirs);
+		if (below(4) != 0 && cn_pack_receive_inner(&rx, &f, in.node, in.set)) {
+			n_inner++;
+		} else {
+			enum cn_verdict v = cn_pack_receive(&rx, &in, digest_take, &ours);
+
+			assert_true(v == CN_OK || v == CN_DROP_FRAGMENT);
+		}
+		twin_receive(&twins[who], &p, &theirs);
 		assert_int_equal(ours.n, theirs.n);
 		assert_true(ours.hash == theirs.hash);
 	}
-	assert_true(ours.n > 100000);
+	assert_true(ours.n > 100000 && n_inner > 10000);
 	cn_pack_rx_check(&rx);
-	free(slot);
+	for (size_t i = 0; i < CN_ARRAY_LEN(slots); i++) {
+		free(slots[i]);
+	}
 }
 
 int main(void)

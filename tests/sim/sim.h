@@ -92,6 +92,7 @@ struct cn_sim_options {
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;
+	uint32_t burst;
 	uint32_t pacing_mbit;
 	uint32_t fail_recv, seqno_unchanged, miss_count, hole_rotations;
 	uint32_t seq_base;                      /**< number before the first frame of each ring */

@@ -237,6 +237,16 @@ static void draw_accelerated(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
+/** In one run of eight a parked token's holder sends short bursts. Drawn apart as well. */
+static void draw_burst(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 6553);
+
+	if (cn_rng_below(&r, 8) == 0) {
+		o->burst = (uint32_t)cn_rng_range(&r, 1, 16);
+	}
+}
+
 /** In one run of sixteen frames are paced. Drawn apart as well. */
 static void draw_pacing(uint64_t seed, struct cn_sim_options *o)
 {
@@ -347,6 +357,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_silent(seed, o);
 	draw_narrow(seed, o);
 	draw_accelerated(seed, o);
+	draw_burst(seed, o);
 	draw_unicast(seed, o);
 	draw_pacing(seed, o);
 	draw_parking(seed, o);

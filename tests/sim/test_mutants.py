@@ -45,6 +45,7 @@ MUTANTS = {
     "trans_off_by_one": "X1",
     "retransmit_altered": "X8",
     "malformed_received": "X7",
+    "fragment_any_sender": "1.3",
     "aru_early": "X7",
     "aru_falls": "X7",
     "request_early": "X9",

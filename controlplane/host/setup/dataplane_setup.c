@@ -19,6 +19,7 @@
 #include "dataplane/core/demotion.h"
 #include "dataplane/core/senders.h"
 #include "dataplane/sync/sync.h"
+#include "dataplane/transport/crypto/crypto.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
 #include "rings/base/assert.h"
@@ -264,6 +265,12 @@ static uint32_t accelerated_of(const struct cn_planes *p)
 	return p->caps.multicast ? ACCELERATED_MULTICAST : UINT32_MAX;
 }
 
+/** Frames that the holder of a parked token sends at a time; they fill the cipher's lanes. */
+static uint32_t burst_of(const struct cn_planes *p)
+{
+	return CN_ALIGN_UP(p->caps.burst_bytes / p->caps.mcast_max, CN_CRYPTO_LANES);
+}
+
 static void fill_totem(struct cn_planes *p)
 {
 	const struct cn_conf_totem *t = &p->conf->totem;
@@ -283,6 +290,7 @@ static void fill_totem(struct cn_planes *p)
 		.window_size = window_of(p),
 		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
 		.accelerated_window = accelerated_of(p),
+		.burst = burst_of(p),
 		.pacing_mbit = p->conf->totem.pacing_mbit,
 		.miss_count = t->miss_count,
 		.seqno_unchanged = t->seqno_unchanged_rotations,

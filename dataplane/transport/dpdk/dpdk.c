@@ -25,6 +25,10 @@
 
 /** Longest packet that is sent without being told to; a larger totem.netmtu says so. */
 #define AUTO_MTU_MAX 1500u
+/** The frames of a burst, their source and their copies fit the CPU's second-level cache. */
+#define BURST_BYTES 65536u
+/** Fewer frames are sent faster one by one. */
+#define RUN_MIN 4u
 /** Receive bursts of one discard() at most. */
 #define DISCARD_BURSTS 1024u
 
@@ -273,6 +277,7 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 	const struct cn_dpdk_port *p = &t->port[0];
 	uint32_t mtu = p->mtu;
 	uint32_t rx_capacity = p->rx_capacity;
+	uint32_t burst_bytes = p->is_xdp ? 0 : BURST_BYTES; /* AF_XDP sends by system calls */
 
 	for (uint32_t i = 1; i < t->dpdk.n_ports; i++) {
 		mtu = CN_MIN(mtu, t->port[i].mtu);
@@ -281,6 +286,7 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 	if (t->knet != NULL) {
 		cn_knet_caps(t->knet->endpoint, ret);
 		ret->rx_capacity = rx_capacity;
+		ret->burst_bytes = burst_bytes;
 		return;
 	}
 	/* A message's recovery fits into a packet, too. */
@@ -289,6 +295,7 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 			CN_MAX(longest_message(t), CN_FRAME_MCAST_MIN + CN_FRAME_ENCAPSULATION) -
 			CN_FRAME_ENCAPSULATION,
 		.rx_capacity = rx_capacity,
+		.burst_bytes = burst_bytes,
 		.links = t->dpdk.n_ports,
 		.multicast = p->is_group};
 }
@@ -328,8 +335,13 @@ static uint32_t dpdk_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t
 	if (t->knet != NULL) {
 		return cn_dpdk_knet_tx(t, tx, n);
 	}
-	while (at < n && send_one(t, &tx[at])) {
-		at++;
+	while (at < n) {
+		uint32_t run = n - at >= RUN_MIN ? cn_trunk_send_run(t, tx + at, n - at) : 0;
+
+		if (run == 0 && !send_one(t, &tx[at])) {
+			break;
+		}
+		at += CN_MAX(run, 1u);
 	}
 	t->stats.tx_again += at < n;
 	cn_trunk_flush(t);

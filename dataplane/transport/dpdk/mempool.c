@@ -46,6 +46,11 @@
 /** The private area of an mbuf is padded, so that received packets begin on a cache line [bytes].
  */
 #define FRAME_PRIV CN_ALIGN_UP(sizeof(struct cn_frame), (size_t)RTE_CACHE_LINE_SIZE)
+/** Where a frame that is made here begins in its buffer. With IPv4 and no VLAN its packet then
+ * begins on a cache line, from where devices and drivers read fastest [bytes]. */
+#define FRAME_AT (RTE_CACHE_LINE_MIN_SIZE + CN_NETWIRE_ETH + CN_NETWIRE_IPV4 + CN_NETWIRE_UDP)
+_Static_assert(
+	FRAME_AT >= CN_NETWIRE_HDR_MAX && FRAME_AT <= RTE_PKTMBUF_HEADROOM, "any headers fit");
 /** Part of dpdk.memory that deep queues leave to DPDK, the drivers and reassembly [bytes]. */
 #define MEMORY_RESERVE (24u << 20)
 /** Longest buffer: DPDK counts it in 16 bits, with the room in front [bytes]. */
@@ -70,14 +75,14 @@ static bool is_af_xdp_driver(const struct cn_dpdk_port_conf *port)
 static struct cn_frame *source_take(void *env)
 {
 	const struct cn_dpdk_memory *mem = env;
-	struct rte_mbuf *m = rte_pktmbuf_alloc(mem->frames);
+	struct rte_mbuf *m = rte_mbuf_raw_alloc(mem->frames); /* nic_tx.c sets what is sent */
 	struct cn_frame *f;
 
 	if (m == NULL) {
 		return NULL;
 	}
 	f = cn_dpdk_frame(m);
-	f->buf = (uint8_t *)m->buf_addr + RTE_PKTMBUF_HEADROOM;
+	f->buf = (uint8_t *)m->buf_addr + FRAME_AT;
 	f->cap = mem->elem_size;
 	f->idx = 0;
 	f->home = CN_PLANE_DATA;

@@ -41,8 +41,8 @@ static void sum_of(const struct cn_frame *f, struct cn_netsum *sum, bool *known)
 	if (*known) {
 		return;
 	}
-	*sum = (struct cn_netsum){0};
-	for (; f != NULL; f = f->next) {
+	*sum = (struct cn_netsum){.acc = cn_netsum_bytes(f->data, f->len), .odd = f->len % 2 != 0};
+	while ((f = f->next) != NULL) {
 		cn_netsum_add(sum, f->data, f->len);
 	}
 	*known = true;
@@ -112,7 +112,7 @@ static struct rte_mbuf *in_place(struct cn_frame *f, const struct cn_netflow *fl
 		return NULL;
 	}
 	rte_mbuf_refcnt_set(m, 2);
-	m->data_off = (uint16_t)(RTE_PKTMBUF_HEADROOM - flow->len);
+	m->data_off = (uint16_t)(f->data - (uint8_t *)m->buf_addr - flow->len);
 	m->data_len = (uint16_t)(flow->len + f->len);
 	m->pkt_len = m->data_len;
 	m->ol_flags = 0;

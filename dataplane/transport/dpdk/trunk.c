@@ -141,6 +141,13 @@ static void send_to(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_fr
 	t->stats.tx_bytes += f->total;
 }
 
+/** Does a node get a frame that is for all? */
+static bool is_receiver(
+	const struct cn_transport *t, const struct cn_tx *tx, const struct cn_dpdk_peer *peer)
+{
+	return peer->node != t->conf.me && !(peer->outside && tx->ring);
+}
+
 static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, const struct cn_tx *tx,
 	struct cn_netsum *sum, bool *known)
 {
@@ -153,7 +160,7 @@ static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, const struc
 		return;
 	}
 	for (struct cn_dpdk_peer *peer = p->peers, *end = peer + p->n_peers; peer != end; peer++) {
-		if (peer->node != t->conf.me && !(peer->outside && tx->ring)) {
+		if (is_receiver(t, tx, peer)) {
 			send_to(t, p, f, peer, sum, known);
 		}
 	}
@@ -224,6 +231,59 @@ void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask
 	if (tx->to != CN_TO_ALL && !is_last_token(t, tx)) {
 		remember(t, tx);
 	}
+}
+
+static bool is_alike(const struct cn_tx *a, const struct cn_tx *b)
+{
+	return b->to == CN_TO_ALL && !b->loop && b->ring == a->ring &&
+	       b->frame->total == a->frame->total;
+}
+
+/** @param ret [CN_NODES_MAX] @return how many nodes get a frame for all; 0 also if one is
+ * unresolved */
+static uint32_t flows_of(
+	const struct cn_transport *t, const struct cn_tx *tx, const struct cn_netflow **ret)
+{
+	const struct cn_dpdk_port *p = &t->port[0];
+	uint32_t n = 0;
+
+	if (p->is_group) {
+		*ret = &p->group;
+		return 1;
+	}
+	for (const struct cn_dpdk_peer *peer = p->peers; peer != p->peers + p->n_peers; peer++) {
+		if (is_receiver(t, tx, peer)) {
+			if (!peer->ready) {
+				return 0;
+			}
+			ret[n++] = &peer->flow;
+		}
+	}
+	return n;
+}
+
+uint32_t cn_trunk_send_run(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
+{
+	const struct cn_netflow *flows[CN_NODES_MAX];
+	struct cn_dpdk_port *p = &t->port[0];
+	uint32_t n_flows =
+		is_single(t) && p->up && is_alike(tx, tx + 1) ? flows_of(t, tx, flows) : 0;
+	uint32_t i = 0;
+
+	n = n_flows != 0
+		    ? CN_MIN(n, cn_nic_tx_room(p) / (n_flows * cn_nic_tx_packets(p, tx->frame)))
+		    : 0;
+	for (; i < n && is_alike(tx, &tx[i]); i++) {
+		struct cn_netsum sum;
+		bool known = false;
+
+		for (uint32_t k = 0; k < n_flows; k++) {
+			cn_nic_tx(p, tx[i].frame, flows[k], &sum, &known);
+		}
+	}
+	t->stats.tx_frames += (uint64_t)i * n_flows;
+	t->stats.tx_bytes += (uint64_t)i * n_flows * tx->frame->total;
+	return i;
 }
 
 /** @return to how many of the burst's nodes the frame has left, on any link of the mask */

@@ -41,6 +41,15 @@ CN_MUST_CHECK uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx 
 /** Queues a frame on the links of a mask; where there is no room it is lost. @role data */
 void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask);
 
+/**
+ * Queues the first frames of tx[n], n >= 2, that are for the same nodes and of one length, as those
+ * of a long message are. Their receivers and the queue's room are looked up once.
+ *
+ * @return how many; 0: the first needs cn_trunk_mask() and cn_trunk_send()
+ * @role data
+ */
+uint32_t cn_trunk_send_run(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
+
 /** Gives what is queued to the devices. @role data */
 void cn_trunk_flush(struct cn_transport *t);
 

@@ -404,6 +404,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->fail_recv = o->fail_recv;
 	ret->seqno_unchanged = o->seqno_unchanged;
 	ret->accelerated_window = o->accelerated_window;
+	ret->burst = o->burst;
 	ret->pacing_mbit = o->pacing_mbit;
 	ret->miss_count = o->miss_count;
 	ret->hole_rotations = o->hole_rotations;

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "rings/ring/pool.h"
@@ -147,18 +148,20 @@ static void capacity__driver_gives_less_than_it_offers__follows(void **state)
 	assert_capacity(x, 1024);
 }
 
-static void rx__packet__begins_on_a_cache_line(void **state)
+static void packet__received_or_sent__begins_on_a_cache_line(void **state)
 {
 	struct fixture *x = *state;
 	struct cn_frame *f;
-	uintptr_t buf;
+	uintptr_t received, sent;
 
 	fixture_open(x);
 	f = cn_pool_alloc(x->pool, 100, CN_POOL_NORMAL);
 	assert_non_null(f);
-	buf = (uintptr_t)f->buf;
+	received = (uintptr_t)cn_dpdk_mbuf(f)->buf_addr + RTE_PKTMBUF_HEADROOM;
+	sent = (uintptr_t)f->buf - CN_NETWIRE_ETH - CN_NETWIRE_IPV4 - CN_NETWIRE_UDP;
 	cn_pool_put(x->pool, f);
-	assert_int_equal(buf % CN_CACHE_LINE, 0);
+	assert_int_equal(received % CN_CACHE_LINE, 0);
+	assert_int_equal(sent % CN_CACHE_LINE, 0);
 }
 
 static void rx__lone_tokens_while_awake__each_arrives(void **state)
@@ -518,7 +521,7 @@ static const struct {
 	CASE(ALL, capacity__jumbo_mtu__announced_packets_fit),
 	CASE(ALL, capacity__little_memory__shorter_queue),
 	CASE(ALL, capacity__driver_gives_less_than_it_offers__follows),
-	CASE(ALL, rx__packet__begins_on_a_cache_line),
+	CASE(ALL, packet__received_or_sent__begins_on_a_cache_line),
 	CASE(ALL, rx__lone_tokens_while_awake__each_arrives),
 	CASE(ALL, rx__asleep__woken),
 	CASE(ALL, token_queue__unicast__by_type),

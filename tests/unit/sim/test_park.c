@@ -26,6 +26,7 @@ static const uint32_t sizes[] = {3, 16, 64};
 static struct cn_sim *sim;
 static struct cn_switch_conf net_switch; /* all zero: sending takes no time */
 static uint64_t no_trailers;             /* as in struct cn_sim_options */
+static uint32_t burst;                   /* the same */
 static uint32_t pid[CN_SIM_NODES_MAX];
 
 static void pass(cn_ns time)
@@ -51,6 +52,7 @@ static void open_ring(uint32_t n, cn_ns lease)
 	o.window_size = 50;
 	o.net_switch = net_switch;
 	o.no_trailers = no_trailers;
+	o.burst = burst;
 	sim = cn_sim_open(&o);
 	for (uint32_t i = 0; i < n; i++) {
 		cn_node_start_at(sim->node[i], 0);
@@ -341,6 +343,46 @@ static void nobody_waits_longer_than_under_saturation(void **state)
 	net_switch = (struct cn_switch_conf){0};
 }
 
+/** @return the most frames that node 2 sends in one instant for a message of 64 KiB */
+static uint32_t longest_burst(uint64_t *ret_rounds)
+{
+	const struct cn_trace *t;
+	uint32_t longest = 0, n = 0;
+	cn_ns at = 0;
+
+	open_ring(3, LEASE);
+	t = &sim->trace;
+	(void)send_one(2, false);
+	*ret_rounds = cn_core_totem_stats(sim->node[1]->core)->park_rounds;
+	uint32_t from = t->rec.n;
+	submit(2, 65536, false);
+	pass(LEASE / 4);
+	*ret_rounds = cn_core_totem_stats(sim->node[1]->core)->park_rounds - *ret_rounds;
+	for (const struct cn_trace_rec *r = t->rec.at + from; r < t->rec.at + t->rec.n; r++) {
+		if (r->kind == CN_TR_FRAME_TX) {
+			n = r->at == at ? n + 1 : 1;
+			at = r->at;
+			longest = CN_MAX(longest, n);
+		}
+	}
+	pass(CN_SEC(1));
+	close_ring();
+	return longest;
+}
+
+static void a_long_message_leaves_in_bursts_that_each_ask(void **state)
+{
+	uint64_t rounds;
+
+	(void)state;
+	assert_true(longest_burst(&rounds) > 3 * 4);
+	assert_true(rounds < 8);
+	burst = 4;
+	assert_in_range(longest_burst(&rounds), 4, 3 * 4); /* a step sends up to three */
+	assert_true(rounds >= 65536 / 1500 / 4);
+	burst = 0;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -350,6 +392,7 @@ int main(void)
 		cmocka_unit_test(a_holder_that_is_cut_off_stops_within_a_lease),
 		cmocka_unit_test(a_lost_last_frame_is_repaired_within_two_leases),
 		cmocka_unit_test(an_idle_ring_notices_a_broken_path),
+		cmocka_unit_test(a_long_message_leaves_in_bursts_that_each_ask),
 		cmocka_unit_test(one_round_suffices_however_slow),
 		cmocka_unit_test(nobody_waits_longer_than_under_saturation),
 	};

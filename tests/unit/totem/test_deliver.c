@@ -113,6 +113,38 @@ static void deliver__duplicate__once(void **state)
 	assert_string_equal(delivered(), "1");
 }
 
+/** Fragment `number` of a message of node 1, in frame `number`. */
+static void fragment(uint32_t number, bool ends)
+{
+	struct cn_mcast_hdr h = {
+		.nodeid = 1, .system_from = 1, .seq = number, .ring = {.rep = 1, .seq = 9}};
+	char packet[] = "\0\0\0\0\0\0\1\0\3\0<L>";
+
+	packet[4] = (char)(ends ? 0 : 1 + (number - 1) % 255);
+	packet[5] = (char)(number == 1 ? 0 : 1 + (number - 2) % 255);
+	assert_int_equal(cluster_mcast_hdr(&c, 2, &h, packet, 13), CN_OK);
+	if (number % 2 == 0) {
+		token(number, number);
+		token(number, number);
+	}
+}
+
+static void deliver__long_message__its_frames_stay_while_half_the_window_is_free(void **state)
+{
+	uint32_t held_most = 0;
+
+	(void)state;
+	n->ring->win.max_held = 128;
+	for (uint32_t number = 1; number < 100; number++) {
+		fragment(number, false);
+		held_most = CN_MAX(held_most, n->ring->win.n_held);
+	}
+	assert_in_range(held_most, 10, 64 - corosync_limits.window_size + 2);
+	fragment(100, true);
+	assert_int_equal(n->ring->last_released, 100);
+	assert_string_equal(delivered(), "L");
+}
+
 static void deliver__covered_by_two_tokens__freed(void **state)
 {
 	(void)state;
@@ -395,6 +427,7 @@ int main(void)
 		TEST(deliver__hole__waits_for_it),
 		TEST(deliver__duplicate__once),
 		TEST(deliver__covered_by_two_tokens__freed),
+		TEST(deliver__long_message__its_frames_stay_while_half_the_window_is_free),
 		TEST(deliver__safe__waits_for_two_tokens),
 		TEST(deliver__own_safe__when_the_token_is_back),
 		TEST(deliver__safe_beside_corosync__as_agreed),

@@ -14,7 +14,7 @@
 /** The lowest number from seq on that is private to this start of the daemon. */
 static uint64_t next_private(const struct cn_memb *m, uint64_t seq)
 {
-	uint64_t start = CN_MUTANT(start_number_ignored) ? 1 : m->start_number;
+	uint64_t start = m->start_number;
 	uint64_t own = seq - seq % CN_RING_SEQ_BLOCK + HALF_BLOCK + start % HALF_BLOCK;
 
 	return own >= seq ? own : own + CN_RING_SEQ_BLOCK;

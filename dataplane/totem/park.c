@@ -56,7 +56,7 @@ static void restart_rotation(struct cn_totem *t, uint32_t seq)
 	struct cn_ring *r = t->ring;
 
 	r->sent_seq = seq;
-	r->sent_aru = CN_MUTANT(unpark_stable) ? r->aru : r->stable;
+	r->sent_aru = r->stable;
 	r->last_aru = r->stable;
 	r->trc = 0;
 	r->pbl = 0;
@@ -294,7 +294,6 @@ void cn_park_on_trailer(
 	struct cn_park_packet m;
 
 	cn_park_wire_trailer_decode(f, h, &m);
-	m.target = CN_MUTANT(handover_to_all) ? t->ring->me : m.target;
 	if (m.target == t->ring->me) {
 		(void)receive(t, &m, now); /* the frame's messages stand, whatever the verdict */
 	}

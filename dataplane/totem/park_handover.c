@@ -52,9 +52,6 @@ static uint32_t lease_for(const struct cn_totem *t, const struct cn_park_peer *p
 	cn_ns from = t->park.lease_from;
 	cn_ns age = peer->stamp_at > from ? peer->stamp_at - from : 0;
 
-	if (CN_MUTANT(handover_renews_lease)) {
-		return peer->stamp;
-	}
 	/* Rounded up, and cut at an age that no lease reaches, before the timestamp wraps. */
 	return peer->stamp - cn_park_stamp(cn_ns_min(age, CN_SEC(1000))) - 1;
 }
@@ -78,8 +75,7 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 	struct cn_frame *f = carrier(t);
 
 	cn_assert(idx < t->ring->n_members && t->ring->members[idx] != t->ring->me);
-	cn_park_become(t, CN_PARK_HERE,
-		CN_MUTANT(handover_keeps_token) ? CN_PARK_HERE : CN_PARK_ELSEWHERE);
+	cn_park_become(t, CN_PARK_HERE, CN_PARK_ELSEWHERE);
 	p->open.at = 0;
 	p->open_retry.at = 0;
 	cn_park_wanted(t, &t->park_peers[idx], false);

@@ -65,7 +65,7 @@ static bool covers(const struct cn_totem *t, cn_ns from, cn_ns seen_at)
 static uint32_t room(const struct cn_totem *t)
 {
 	const struct cn_ring *r = t->ring;
-	uint32_t outstanding = CN_MUTANT(parked_window) ? 0 : t->park.seq - r->stable;
+	uint32_t outstanding = t->park.seq - r->stable;
 	uint32_t window = r->limits.window_size;
 
 	return cn_flow_room(r, t->park.seq,
@@ -242,7 +242,7 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 		sent = number_frames(t, now) != 0;
 		waiting = cn_park_mark_waiting(t, now);
 	}
-	wanted = p->n_wants != 0 && !(CN_MUTANT(want_ignored) && waiting);
+	wanted = p->n_wants != 0;
 	/* A hand-over would also hide an overdue round from the next holder. */
 	if (wanted &&
 		(p->n_wants > 1 || waiting || (p->open.at != 0 && p->open_retry.count != 0))) {

@@ -25,7 +25,7 @@ void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t fla
 		     (cn_park_objects(t, now) ? CN_PARK_ROTATE : 0);
 	ret->token_seq = r->token_seq;
 	ret->seq = t->park.seq;
-	ret->aru = CN_MUTANT(ack_early) ? r->high_seq : r->aru;
+	ret->aru = r->aru;
 	ret->stable = r->stable;
 	ret->stamp = cn_park_stamp(now);
 	ret->echo = 0;

@@ -97,9 +97,7 @@ static bool tally(struct cn_totem *t, cn_ns now)
 			continue;
 		}
 		acked_at = cn_ns_min(acked_at, t->park_peers[i].acked_at);
-		if (!CN_MUTANT(stable_without_last) || i != r->n_members - 1) {
-			stable = cn_seq_min(stable, t->park_peers[i].aru);
-		}
+		stable = cn_seq_min(stable, t->park_peers[i].aru);
 	}
 	p->notice_due |= p->safe_waits && stable != r->stable;
 	cn_park_stable(t, stable, now);
@@ -174,8 +172,7 @@ void cn_park_round_heard(
 		peer->aru = m->aru;
 	}
 	if (acks) {
-		peer->acked_at = CN_MAX(peer->acked_at,
-			CN_MUTANT(lease_from_arrival) ? now : cn_park_stamp_time(m->echo, now));
+		peer->acked_at = CN_MAX(peer->acked_at, cn_park_stamp_time(m->echo, now));
 	}
 	if (m->target != 0 && tally(t, now) && acks) {
 		t->park.rtt_ns = now - peer->acked_at;

@@ -4,7 +4,8 @@
 python = find_program('python3')
 lint_root = meson.project_source_root()
 
-foreach name : ['contracts', 'docs', 'layers', 'roles', 'script_imports', 'size', 'spdx']
+foreach name : ['contracts', 'docs', 'layers', 'mutant_hooks', 'roles', 'script_imports', 'size',
+  'spdx']
   test('lint_' + name, python,
     args: [files(name + '.py'), '--root', lint_root], suite: 'lint')
 endforeach
@@ -34,7 +35,7 @@ test('conf_doc', python,
 
 foreach name : ['contracts.py', 'debian.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py',
   'installed_headers.py', 'new_files.py', 'pure.sh', 'roles.py', 'script_imports.py', 'size.py',
-  'spdx.py', 'tidy.sh']
+  'mutant_hooks.py', 'spdx.py', 'tidy.sh']
   test('can_fail_' + name.split('.')[0], python, args: [files('selftest.py'), name],
     suite: 'lint', timeout: 120)
 endforeach

@@ -86,6 +86,9 @@ CASES = {
         "the first column is not the list of release", "new files: 8 problems"]),
     "script_imports.py": (["--root", "{}"], None, [
         "borrower.py:3: test_lender", "borrower.py:4: test_other", "script imports: 2 problems"]),
+    "mutant_hooks.py": (["--root", "{}"], None, [
+        *(f"wrong_{i} does more" for i in range(1, 10)), "rings/hooks.c has these lines 0 times",
+        "mutant hooks: 10 problems"]),
     "spdx.py": (["--root", "{}"], None, [
         "free.c: no license line", "mute.h: no paragraph", "terse.h: the first paragraph"]),
     "contracts.py": (["--root", "{}"], None, [

@@ -5,7 +5,8 @@
 seed at which the protocol without the fault breaks none.
 
 Called by tests/run and by people: tests/sim/test_mutants.py --build DIR [--full] [--only NAME]
-The build that has the faults stands beside --build, as mutants.
+The build that has the faults stands beside --build, as mutants; its sources, which have the edits
+of wrong_code.txt, as mutants-source.
 
 mutant_seeds.txt names the seed to try first for each fault, which spares most of the search. A
 change of the protocol may outdate a seed; that only costs time, and --record writes the file anew.
@@ -14,9 +15,12 @@ change of the protocol may outdate a seed; that only costs time, and --record wr
 import argparse
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
+
+import wrong_code
 
 SKIPPED = 77
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -432,7 +436,14 @@ def call(command):
 
 def build(path):
     """Compiles the swarm with the faults in it; the output of the step that failed, or None."""
-    setup = ["meson", "setup", path, ROOT, "-Dmutant=all", "-Dbuildtype=plain",
+    source = path + "-source"
+    if not os.path.exists(os.path.join(source, wrong_code.MARK)):
+        shutil.rmtree(path, ignore_errors=True)  # it may be a build of the tree itself
+    try:
+        wrong_code.make_copy(ROOT, source)
+    except wrong_code.Stale as error:
+        return str(error)
+    setup = ["meson", "setup", path, source, "-Dmutant=all", "-Dbuildtype=plain",
              "-Doptimization=1"]
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")

@@ -234,8 +234,7 @@ static enum continuity compare_chains(struct mirror *m)
 	struct cn_offline *next = &m->dir.next->files;
 	uint64_t chain = next->found.snapshot.point.chain;
 
-	if (CN_MUTANT(mirror_chain_unchecked) ||
-		(CN_MUTANT(mirror_goes_back) && next->found.last.index < last->index)) {
+	if (CN_MUTANT(mirror_chain_unchecked)) {
 		return CONTINUITY_SAME;
 	}
 	if (last->index != next->found.snapshot.point.index) {

@@ -245,8 +245,7 @@ static void decide(struct cn_vote *v, uint32_t total)
 	quorate = quorate || (is_tie(v, total) && tie_wins(v)) ||
 		  (v->conf.master_wins && device_wins(v));
 	/* wait_for_all must not begin between two reports, which come in any order. */
-	if (!quorate && v->conf.wait_for_all && awaits_report(v) && !CN_MUTANT(counted_midway) &&
-		(v->quorate || !CN_MUTANT(joiner_waits_again))) {
+	if (!quorate && v->conf.wait_for_all && awaits_report(v) && !CN_MUTANT(counted_midway)) {
 		return;
 	}
 	if (quorate) {

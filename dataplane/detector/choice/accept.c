@@ -15,8 +15,7 @@ static void classify_paths(struct cn_detector *d)
 {
 	struct cn_path_classes *p = &d->paths;
 
-	cn_relation_paths(d, CN_HEARS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
-		p->working);
+	cn_relation_paths(d, CN_HEARS, CN_BOTH_ENDS, p->working);
 	cn_relation_paths(d, CN_HOLDS_DOWN, CN_EITHER_END, p->held);
 	cn_relation_paths(d, CN_ACCEPTS, CN_BOTH_ENDS, p->accepted);
 	if (!CN_MUTANT(loss_ignored)) {
@@ -216,8 +215,7 @@ static uint32_t relax(const struct cn_detector *d, uint32_t refusals)
 /** Connects the nodes that accept each other. */
 static void connect_accepted(struct cn_detector *d)
 {
-	cn_relation_paths(d, CN_ACCEPTS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
-		d->graph.connected);
+	cn_relation_paths(d, CN_ACCEPTS, CN_BOTH_ENDS, d->graph.connected);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_put(&d->graph.connected[i], i, true);
 	}

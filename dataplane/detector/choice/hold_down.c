@@ -77,7 +77,9 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 	if (d->node[idx].member || h->dropouts != 0) {
 		charge(d, h, &h->failures, now);
 	}
-	h->dropouts = CN_MUTANT(reboot_is_dropout) ? h->dropouts : 0;
+	if (!CN_MUTANT(reboot_is_dropout)) {
+		h->dropouts = 0;
+	}
 }
 
 /* The ring without a failed member ends at once if that one holds a lease, perhaps before all have

@@ -226,9 +226,9 @@ static bool may_back_from_outside(const struct cn_detector *d, const struct cn_d
 static enum cn_hold returned_as(const struct cn_detector *d, const struct cn_detector_node *node)
 {
 	if (node->member && (!cn_detector_gave_way(d, node) || CN_MUTANT(leaver_stays_waived))) {
-		return CN_MUTANT(waiver_forgotten) ? CN_HOLD_COUNTED : CN_HOLD_WAIVED;
+		return CN_HOLD_WAIVED;
 	}
-	return CN_MUTANT(unclaimed_counted) ? CN_HOLD_COUNTED : CN_HOLD_UNCLAIMED;
+	return CN_HOLD_UNCLAIMED;
 }
 
 /** @return this node, and the peers whose leases count */
@@ -328,9 +328,6 @@ static void judge_standing(struct cn_detector *d, const struct cn_node_set *back
 	bool backed = cn_foresee_quorum(d, backers) != CN_FORESEE_NO &&
 		      (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
 
-	if (CN_MUTANT(missed_ring_outvotes)) {
-		cn_detector_all_installed(d, d->node[d->me].head.ring.seq);
-	}
 	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
 	if (d->standing == CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_crossed) &&
 		cn_detector_awaits(d, d->withdrawn_at + cn_detector_tick(d), now)) {
@@ -378,10 +375,6 @@ static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_no
 	if (is_left_behind(node)) {
 		return d->rule.quorate ||
 		       (node->left_seq < node->outvoted_seq && !CN_MUTANT(outvoted_renewed));
-	}
-	if (CN_MUTANT(merging_holder_renewed) &&
-		(node->member || node->head.ring.seq > node->outvoted_seq)) {
-		return false;
 	}
 	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq &&
 	       !CN_MUTANT(stranger_renewed) && !CN_MUTANT(outvoter_backs);

@@ -111,11 +111,8 @@ static void compare_with_ring(struct cn_detector *d)
 	for (uint32_t i = 0; i < d->n; i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		differs |= node->chosen ? !node->member && !(CN_MUTANT(failed_not_awaited) &&
-								   node->left_seq != 0)
-					: node->member && may_remove;
+		differs |= node->chosen ? !node->member : node->member && may_remove;
 	}
-	differs &= !CN_MUTANT(left_out_waits) || cn_node_set_count(&d->choice) > 1;
 	d->ring = differs ? CN_RING_OUTDATED : CN_RING_CURRENT;
 	d->lacks_proposed &= differs;
 }
@@ -146,7 +143,7 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	ret->suspension = d->suspension;
 	ret->n_awaited = cn_node_set_count(&d->awaited);
 	d->stay_ns = cn_detector_stay(d);
-	ret->stay_ns = CN_MUTANT(needed_node_quits_recovery) ? 0 : d->stay_ns;
+	ret->stay_ns = d->stay_ns;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {
 			ret->chosen[ret->n_chosen++] = d->node[i].id;

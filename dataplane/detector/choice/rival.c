@@ -30,12 +30,12 @@ static bool is_current(struct cn_detector *d, const struct cn_detector_node *nod
 /** A node that hears nobody may be unable to fence or to serve, so no ring yields to it. */
 static bool is_deaf(const struct cn_detector *d, uint32_t idx)
 {
-	bool hears = CN_MUTANT(deaf_rival_prevails);
+	bool hears = false;
 
 	for (uint32_t i = 0; i < d->n && !hears; i++) {
 		hears = (d->node[idx].row[i].flags & (CN_PATH_UNICAST | CN_PATH_HEARD)) != 0;
 	}
-	return !hears;
+	return !hears && !CN_MUTANT(deaf_rival_prevails);
 }
 
 /** A node whose control thread hangs serves no client of libquorum, and cannot yield or merge.

@@ -120,7 +120,7 @@ static cn_ns repeat_time(const struct cn_detector *d)
 
 static cn_ns news_spacing(const struct cn_detector *d)
 {
-	return CN_MUTANT(heartbeats_unpaced) ? 0 : NEWS_BURST * repeat_time(d);
+	return NEWS_BURST * repeat_time(d);
 }
 
 /** @return when all are to hear our news, or our choice again. */

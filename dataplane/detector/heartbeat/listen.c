@@ -181,7 +181,7 @@ static cn_ns newest_hearing(const struct cn_detector *d, cn_ns limit)
  */
 static cn_ns silent_up_to(struct cn_detector *d, cn_ns now)
 {
-	cn_ns silence = CN_MUTANT(silence_halved) ? d->silence_ns / 2 : d->silence_ns;
+	cn_ns silence = d->silence_ns;
 	cn_ns last = oldest_hearing(d);
 
 	if (last == CN_NEVER || cn_detector_awaits(d, last + silence, now)) {

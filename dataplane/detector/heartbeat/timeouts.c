@@ -14,7 +14,7 @@
 cn_ns cn_timeouts_silence(const struct cn_detector *d)
 {
 	cn_ns least = cn_ns_min(d->conf.lease_ns, INTERVALS_MIN * d->conf.interval_ns);
-	cn_ns silence = CN_MUTANT(impatient) ? 0 : d->conf.patience_ns;
+	cn_ns silence = d->conf.patience_ns;
 
 	/* A member that our node list lacks announces nothing to us. */
 	if (silence == 0 || d->has_unconfigured_members) {

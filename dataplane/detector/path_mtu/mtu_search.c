@@ -47,7 +47,6 @@ static void take(struct cn_mtu_search *s, uint32_t arrived)
 bool cn_mtu_search_next(struct cn_mtu_search *s, uint32_t arrived)
 {
 	uint32_t first = s->mtu != 0 ? s->mtu : s->longest;
-	bool hasty = CN_MUTANT(loss_shrinks_frames);
 
 	take(s, arrived);
 	if (s->passed == s->longest) {
@@ -56,18 +55,19 @@ bool cn_mtu_search_next(struct cn_mtu_search *s, uint32_t arrived)
 	}
 	if (s->missed == 0) {
 		s->len = s->passed == s->mtu ? s->mtu + 1 : s->longest;
-		return !CN_MUTANT(mtu_never_grows) || s->passed != s->mtu;
+		return true;
 	}
 	if (s->missed == s->passed + 1) {
 		s->len = s->missed;
-		if (hasty ||
+		if (CN_MUTANT(loss_shrinks_frames) ||
 			s->misses >= (s->passed == s->mtu ? WIDER_TRIES : CN_MTU_SEARCH_MISSES)) {
 			s->mtu = s->passed;
 			return false;
 		}
 		return true;
 	}
-	if (s->len == first && s->missed == first && s->misses < FIRST_TRIES && !hasty) {
+	if (s->len == first && s->missed == first && s->misses < FIRST_TRIES &&
+		!CN_MUTANT(loss_shrinks_frames)) {
 		return true;
 	}
 	s->len = (CN_MAX(s->passed, CN_PATH_MTU_MIN - 1) + s->missed) / 2;

@@ -49,7 +49,7 @@ static void draw_next(struct cn_gcm *s)
 	cn_crypto_reseed(key); /* or each restore of a snapshot would draw the same salt */
 	next->key_id = cn_crypto_key_id(key);
 	for (uint32_t i = 0; i < CN_ARRAY_LEN(next->salt); i++) {
-		next->salt[i] = CN_MUTANT(gcm_salt_fixed) ? s->current + 1 : cn_crypto_random(key);
+		next->salt[i] = cn_crypto_random(key);
 	}
 	s->has_next = true;
 }

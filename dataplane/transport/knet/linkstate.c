@@ -127,9 +127,6 @@ cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l)
 /** The first unanswered ping may have been sent long after the last pong, and gets its own time. */
 static bool has_timed_out(const struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns now)
 {
-	if (CN_MUTANT(one_ping_downs_link)) {
-		return l->unanswered != 0;
-	}
 	return l->unanswered >= DOWN_PINGS && now >= l->proven_at + conf->ping_timeout_ns &&
 	       now >= l->asked_at + conf->ping_timeout_ns / 2;
 }

@@ -266,9 +266,6 @@ static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	} else if (step == CN_KNET_MTU_FAILED) {
 		m->due_at = now + SEARCH_RETRY;
 		k->stats.mtu_searches_failed++;
-		if (CN_MUTANT(search_disables_link)) {
-			k->interface_mtu[link] = 0;
-		}
 	}
 	if (m->found != found || cn_knet_mtu_proven(m) != proven) {
 		cn_knet_refresh(k);

@@ -73,8 +73,7 @@ static void deliver(struct cn_durable *d, const struct cn_entry *e, bool is_own)
 	if (is_own && e->kind == CN_ENTRY_WRITE) {
 		w.number = e->number - d->window.n_ops_done;
 	}
-	w.version =
-		CN_MUTANT(version_of_program) ? d->config.max_version : d->service.sessions.version;
+	w.version = d->service.sessions.version;
 	d->pace.n_calls++;
 	d->service.sessions.applying = &w;
 	d->config.apply(d->config.context, &w);

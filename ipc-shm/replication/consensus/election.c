@@ -87,7 +87,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->n_ballots = 0;
 	e->moved = true;
 	e->due &= epoch <= e->due_above;
-	if (epoch + CN_MUTANT(durable_promises_again) > d->log.state.promise) {
+	if (epoch > d->log.state.promise) {
 		e->vote = CN_VOTE_DUE;
 	} else {
 		/* The refusal is a proposal, which names the promise by exceeding it. */
@@ -105,9 +105,6 @@ static uint64_t own_rank(const struct cn_durable *d)
 	const uint64_t epoch_max = ((uint64_t)1 << RANK_EPOCH_BITS) - 1;
 	const uint64_t index_max = ((uint64_t)1 << RANK_INDEX_BITS) - 1;
 
-	if (CN_MUTANT(durable_twin_by_clock)) {
-		return d->host.wall_clock(d->host.env);
-	}
 	return (uint64_t)(d->window.epoch == 0) << 63 |
 	       (epoch_max - CN_MIN(d->log.last.epoch, epoch_max)) << RANK_INDEX_BITS |
 	       (index_max - CN_MIN(d->log.last.index, index_max));

@@ -207,9 +207,6 @@ struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnati
 
 static bool in_this_epoch(const struct cn_durable *d, const struct cn_durable_record *r)
 {
-	if (CN_MUTANT(durable_any_record_counts)) {
-		return r->epoch != 0;
-	}
 	return r->epoch == d->election.epoch && r->proposer == d->election.proposer;
 }
 

@@ -39,9 +39,7 @@ static cn_ns waited(const struct cn_durable *d)
 
 static cn_ns step_time(const struct cn_durable *d, cn_ns sync)
 {
-	return CN_MUTANT(durable_fixed_timeouts)
-		       ? 0
-		       : STEP_SYNCS * cn_ns_min(sync, CN_TIME_SYNC_MAX(d));
+	return STEP_SYNCS * cn_ns_min(sync, CN_TIME_SYNC_MAX(d));
 }
 
 cn_ns cn_durable_paced(const struct cn_durable *d, cn_ns timeout)

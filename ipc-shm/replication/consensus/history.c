@@ -20,8 +20,7 @@ void cn_durable_number(struct cn_durable *d, const struct cn_entry *entry, const
 	*e = *entry;
 	e->epoch = d->election.epoch;
 	e->index = h->head.index + 1;
-	e->time_ns = CN_MUTANT(durable_time_falls) ? entry->time_ns
-						   : CN_MAX(entry->time_ns, h->head.time_ns);
+	e->time_ns = CN_MAX(entry->time_ns, h->head.time_ns);
 	if (entry->len != 0) {
 		memcpy(e + 1, data, entry->len);
 	}
@@ -85,10 +84,6 @@ static void publish(struct cn_durable *d)
 			 (d->pace.lags ? CN_RECORD_LAGS : 0) | cn_durable_version_flags(d)};
 
 	cn_assert(log->stored.promise == r.epoch);
-	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&
-		cn_durable_queue_has(&d->history.cache, r.logged + 1)) {
-		r.logged = d->history.head.index;
-	}
 	if (memcmp(&r, &before, sizeof r) != 0) {
 		r.serial++;
 		h->published = r;
@@ -120,7 +115,7 @@ static uint64_t on_majority(const struct cn_durable *d)
 		}
 		descending[i] = logged;
 	}
-	return descending[CN_MUTANT(durable_one_commits) ? 0 : voters->n / 2];
+	return descending[voters->n / 2];
 }
 
 void cn_durable_history_tick(struct cn_durable *d)
@@ -131,8 +126,7 @@ void cn_durable_history_tick(struct cn_durable *d)
 	if (!cn_durable_in_epoch(d)) {
 		return;
 	}
-	if (cn_durable_follows(d) ||
-		(CN_MUTANT(durable_publishes_unmatched) && d->election.vote >= CN_VOTE_STORED)) {
+	if (cn_durable_follows(d)) {
 		publish(d);
 	}
 	index = on_majority(d);

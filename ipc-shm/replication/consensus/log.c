@@ -319,9 +319,6 @@ static void update_state(struct cn_durable *d)
 		log->state.promise = d->election.epoch;
 		log->state.committed = committed(d);
 		cn_durable_advance_vote(d, CN_VOTE_DUE);
-		if (CN_MUTANT(durable_promises_again) && log->stored.promise == d->election.epoch) {
-			cn_durable_advance_vote(d, CN_VOTE_STORING);
-		}
 	}
 	if (!cn_durable_follows(d)) {
 		return;

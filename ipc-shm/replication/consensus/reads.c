@@ -63,8 +63,7 @@ void cn_durable_on_read(struct cn_durable *d, const struct cn_durable_msg *m)
 		m->read.epoch == r->epoch && m->read.number == r->number) {
 		r->round = CN_ROUND_ORDERED;
 		r->rank = d->history.n_reads;
-		r->index = CN_MUTANT(durable_read_at_commit) ? d->history.commit
-							     : d->history.head.index;
+		r->index = d->history.head.index;
 	}
 }
 

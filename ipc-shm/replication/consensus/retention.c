@@ -48,8 +48,7 @@ static struct cn_durable_retained position_of(const struct cn_durable *d, uint32
 	}
 	/* It has been away since before this process or its log began, so it may need all of that.
 	 */
-	return (struct cn_durable_retained){
-		id, CN_MUTANT(durable_restart_drops_hold) ? 0 : d->log.first};
+	return (struct cn_durable_retained){id, d->log.first};
 }
 
 void cn_durable_note_positions(struct cn_durable *d)

@@ -170,9 +170,6 @@ static bool all_present(const struct cn_durable *d, struct cn_voters *ret)
 		patient |= (a->flags & CN_DURABLE_PATIENT) != 0;
 		cn_durable_add_id(ret->ids, &ret->n, e->ballots[i].id);
 	}
-	if (CN_MUTANT(durable_majority_founds)) {
-		return ret->n > 1 && 2 * ret->n > replicas;
-	}
 	/* A founder of an earlier attempt that is missing now may have entries. */
 	for (uint32_t i = 0; i < e->n_ballots; i++) {
 		const struct cn_voters *earlier = &e->ballots[i].answer.founders;

@@ -50,7 +50,7 @@ void cn_durable_writes_tick(struct cn_durable *d)
 {
 	struct cn_durable_window *w = &d->window;
 
-	if (CN_MUTANT(durable_resends_early) ? !cn_durable_in_epoch(d) : !cn_durable_current(d)) {
+	if (!cn_durable_current(d)) {
 		return;
 	}
 	/* The state has all that earlier epochs have left, so what is still open was lost. */
@@ -209,8 +209,7 @@ void cn_durable_on_writes(
 		.node = sender.node,
 		.pid = sender.pid};
 
-	if (!cn_durable_epoch_is(
-		    d, CN_MUTANT(durable_write_any_epoch) ? d->election.epoch : m->writes.epoch)) {
+	if (!cn_durable_epoch_is(d, m->writes.epoch)) {
 		return;
 	}
 	for (size_t at = 0; at < m->len; e.number++) {

@@ -153,8 +153,7 @@ enum cn_sector_check cn_format_check_sector(
 		return CN_SECTOR_BAD;
 	}
 	written_under = sector->checksum - sector_checksum(sector, offset);
-	if (written_under == key ||
-		(written_under == old_key && CN_MUTANT(old_sectors_are_valid))) {
+	if (written_under == key) {
 		return CN_SECTOR_VALID;
 	}
 	return written_under == old_key && !CN_MUTANT(old_sectors_are_damage) ? CN_SECTOR_UNWRITTEN

@@ -265,9 +265,6 @@ static enum cn_io check_segment(struct load *load, size_t idx)
 		}
 	}
 	load->checked += segment->len;
-	if (io == CN_IO_DAMAGE && is_last && CN_MUTANT(damage_taken_as_torn)) {
-		return CN_IO_OK;
-	}
 	return io == CN_IO_GONE && is_last ? check_rest(load, segment) : io;
 }
 
@@ -380,8 +377,7 @@ static enum cn_io reopen_tail(struct load *load)
 		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
 	}
 	store->tail_end = load->end;
-	if (load->action != CN_RECOVERY_CONTINUE &&
-		(store->damaged || !CN_MUTANT(torn_batch_overwritten))) {
+	if (load->action != CN_RECOVERY_CONTINUE) {
 		cn_log_close_tail(store);
 	}
 	return rc == 0 ? CN_IO_OK

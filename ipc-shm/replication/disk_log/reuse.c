@@ -53,12 +53,8 @@ static void offer(struct cn_store *store, const struct cn_segment *segment)
 	if (store->fs->rename(store->fs, name, spare) < 0) {
 		return;
 	}
-	spares->slots[n_added % CN_SPARES_MAX] =
-		(struct cn_spare_segment){.number = segment->number,
-			.end = CN_MUTANT(reuse_of_earlier_run) && segment->clean_end == 0
-				       ? segment->len
-				       : segment->clean_end,
-			.stamp = segment->stamp};
+	spares->slots[n_added % CN_SPARES_MAX] = (struct cn_spare_segment){
+		.number = segment->number, .end = segment->clean_end, .stamp = segment->stamp};
 	/* Pairs with the acquire in cn_reuse_is_due(). */
 	atomic_store_explicit(&spares->n_added, n_added + 1, memory_order_release);
 }

@@ -206,9 +206,6 @@ static bool shows_batch(const struct cn_store *store, uint64_t number,
 	const enum cn_sector_check check =
 		cn_format_check_sector(first, CN_FS_BLOCK, key, header->segment.old_key);
 
-	if (CN_MUTANT(any_sector_shows_batch)) {
-		return first->n_sectors != 0;
-	}
 	return header->version == 0 ? check == CN_SECTOR_VALID
 				    : first->n_sectors != 0 && check != CN_SECTOR_UNWRITTEN;
 }
@@ -258,7 +255,9 @@ static int check_age(struct cn_store *store, const struct listing *listing)
 	}
 	if (store->state.number < store->watermark.record.state_number) {
 		store->state.number = store->watermark.record.state_number;
-		search.io = CN_MUTANT(old_state_trusted) ? CN_IO_OK : CN_IO_DAMAGE;
+		if (!CN_MUTANT(old_state_trusted)) {
+			search.io = CN_IO_DAMAGE;
+		}
 	}
 	if (store->damaged) {
 		return 0;
@@ -415,7 +414,7 @@ static enum cn_io overwrite(struct cn_store *store)
 		return cn_store_cannot(
 			store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "write", store->state_file);
 	}
-	for (unsigned i = CN_MUTANT(one_state_copy); i < COPIES; i++) {
+	for (unsigned i = 0; i < COPIES; i++) {
 		const uint64_t offset = (uint64_t)store->weaker_copy * CN_FS_BLOCK;
 		int rc = fs->write(fs, store->state_file, store->output, CN_FS_BLOCK, offset);
 

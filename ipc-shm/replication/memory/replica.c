@@ -59,7 +59,9 @@ void cn_replica_detach(struct cn_replica *r)
 	if (r->member) {
 		cn_replica_step_down(r);
 	}
-	r->own.voter = r->own.voter && CN_MUTANT(detached_replica_votes);
+	if (!CN_MUTANT(detached_replica_votes)) {
+		r->own.voter = false;
+	}
 	memset(&r->view, 0, sizeof r->view);
 	r->view.decide_at = CN_NEVER;
 	r->n_peers = 0;
@@ -136,9 +138,7 @@ void cn_replica_catch_up(struct cn_replica *r, uint64_t index)
 			.len = head.len,
 			.sender = head.sender,
 			.index = ++r->applied};
-		if (!CN_MUTANT(backlog_skips_first) || at != 0) {
-			r->config.apply(r->config.context, &w);
-		}
+		r->config.apply(r->config.context, &w);
 		at += cn_replica_cost(head.len);
 	}
 	cn_replica_backlog_reset(r, false);

@@ -211,7 +211,7 @@ static void settle(struct cn_replica *r)
 static bool is_later(const struct cn_replica_version *a, const struct cn_replica_version *b)
 {
 	if (a->ring != b->ring) {
-		return (a->ring > b->ring) != CN_MUTANT(earlier_history_wins);
+		return a->ring > b->ring;
 	}
 	return a->index > b->index;
 }
@@ -238,8 +238,7 @@ static bool is_latest(const struct cn_replica *r, const struct cn_replica_versio
 	for (uint32_t i = 0; i < r->n_peers; i++) {
 		const struct cn_replica_status *s = &r->peers[i].status;
 
-		if (takes_part(r, &r->peers[i]) &&
-			is_later(CN_MUTANT(witness_ignored) ? &s->held : &s->seen, &as_seen)) {
+		if (takes_part(r, &r->peers[i]) && is_later(&s->seen, &as_seen)) {
 			return false;
 		}
 	}

@@ -173,9 +173,6 @@ static void begin_receiving(struct cn_replica *r)
 	r->rx.bytes = 0;
 	cn_replica_restore_discard(r);
 	cn_replica_backlog_reset(r, true);
-	if (CN_MUTANT(state_dropped_early)) {
-		cn_replica_restore_begin(r);
-	}
 }
 
 static bool load_chunk(struct cn_replica *r, const struct cn_replica_transfer *t)

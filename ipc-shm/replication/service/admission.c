@@ -126,7 +126,7 @@ static cs_error_t write_op(
 	cn_assert(c->phase == CN_CONNECTION_ATTACHED && c->n_read <= c->n_sent);
 	op.session = c->session->state.id;
 	op.attachment = c->attachment;
-	op.n_read = CN_MUTANT(service_sent_is_read) ? c->n_sent : c->n_read;
+	op.n_read = c->n_read;
 	err = cn_server_write(c->server, &op, data, len);
 	if (err == CS_OK) {
 		c->is_ack_due = c->needs_renewal = false;

@@ -40,8 +40,7 @@ static cn_ns jitter(const struct cn_service_client *c, cn_ns time)
 
 	memcpy(seed, &c->attach.client, sizeof(uint64_t));
 	memcpy(seed + sizeof(uint64_t), &c->attach.attempt, sizeof(uint64_t));
-	return CN_MUTANT(failover_no_jitter) ? 0
-					     : time / 2048 * (cn_hash32(seed, sizeof seed) % 1024);
+	return time / 2048 * (cn_hash32(seed, sizeof seed) % 1024);
 }
 
 /* Hearing the replica. */

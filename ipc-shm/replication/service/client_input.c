@@ -66,9 +66,6 @@ static enum cn_service_goodbye on_attached(
 		f->serial != c->n_replies) {
 		return CN_GOODBYE_OTHER_HISTORY;
 	}
-	if (CN_MUTANT(service_done_before_reply)) {
-		c->n_applied = f->number;
-	}
 	cn_service_client_resend(c, f->number);
 	return CN_GOODBYE_NONE;
 }

@@ -32,7 +32,6 @@ static bool counts(struct cn_server *s, struct cn_service_session *session, cn_n
 	if (cn_durable_peer_serves(s->replica, session->state.owner) ||
 		CN_MUTANT(service_orphans_stay)) {
 		local->owner_serves_for += step;
-		local->silence = CN_MUTANT(load_restart_renews) ? 0 : local->silence;
 		return false;
 	}
 	local->owner_serves_for = 0;
@@ -73,7 +72,6 @@ static bool sweep_session(
 		return may_end && cn_server_end_session(s, session, CORONET_SESSION_REVOKED);
 	}
 	if (!s->standing.serves && !CN_MUTANT(service_outage_counts)) {
-		local->silence = CN_MUTANT(load_restart_renews) ? 0 : local->silence;
 		return false;
 	}
 	if (!counts(s, session, step)) {

@@ -69,7 +69,7 @@ bool cn_server_must_revoke(struct cn_server *s, struct cn_service_session *sessi
 	}
 	if (session->state.owner == s->standing.incarnation ||
 		CN_MUTANT(access_stale_rules_revoke)) {
-		return local->connection != NULL || !CN_MUTANT(access_spares_absent);
+		return true;
 	}
 	if (cn_durable_peer_serves(s->replica, session->state.owner) ||
 		CN_MUTANT(access_spares_orphans)) {

@@ -247,7 +247,7 @@ static void shake_hands(struct cn_server *s)
 {
 	const cn_ns sweep = s->host.limits.sweep;
 	const cn_ns began = cn_server_clock(s);
-	const cn_ns waited = CN_MUTANT(load_handshakes_last) ? 0 : began - s->handshakes_since;
+	const cn_ns waited = began - s->handshakes_since;
 	const cn_ns until = began + cn_ns_min(CN_MAX(waited, CN_SERVER_HANDSHAKE_SLICE_MIN(sweep)),
 					    CN_SERVER_HANDSHAKE_SLICE_MAX(sweep));
 

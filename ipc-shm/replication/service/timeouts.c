@@ -28,8 +28,7 @@ void cn_server_fire_timers(struct cn_server *s)
 		return;
 	}
 	s->timers_due_at = cn_ns_min(s->timers_due_at, s->now);
-	if (!cn_server_reached(s, s->timers_due_at + cn_server_stand_in_delay(s)) ||
-		(!s->standing.leads && CN_MUTANT(service_no_stand_in))) {
+	if (!cn_server_reached(s, s->timers_due_at + cn_server_stand_in_delay(s))) {
 		return;
 	}
 	n = cn_sessions_due_timers(

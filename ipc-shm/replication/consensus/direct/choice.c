@@ -50,7 +50,7 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 	if (!all_have_datagrams(d) || (d->group.n_peers == 0 && !cn_durable_in_epoch(d))) {
 		return CN_DURABLE_PROPOSE;
 	}
-	p->passed_over = CN_MUTANT(direct_failed_sequencer_stays) ? 0 : c->passed_over;
+	p->passed_over = c->passed_over;
 	p->sequencer = c->volunteers ? d->host.incarnation : incumbent(d);
 	p->sequencer = p->sequencer != p->passed_over ? p->sequencer : 0;
 	return CN_DURABLE_PROPOSE_DIRECT;

@@ -36,8 +36,7 @@ static bool count_report(const struct cn_durable *d, struct cn_stream_stall *sta
 		stall->reported_at = now;
 		stall->n_reports++;
 	}
-	return stall->n_reports >= STALLED_REPORTS ||
-	       (CN_MUTANT(direct_slow_disk_falls_back) && d->health.sync_ns >= CN_TIME_ELECTION(d));
+	return stall->n_reports >= STALLED_REPORTS;
 }
 
 void cn_direct_on_report(struct cn_durable *d, struct coronet_member sender)

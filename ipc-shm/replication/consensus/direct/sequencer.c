@@ -46,12 +46,8 @@ static void put(struct cn_durable *d, struct coronet_member origin, const struct
 static bool has_room(const struct cn_durable *d)
 {
 	const struct cn_direct_sequencer *s = &d->direct.sequencer;
-	uint64_t needed = CN_MUTANT(direct_drops_uncommitted) ? s->consumed : s->committed;
+	uint64_t needed = s->committed;
 
-	for (uint32_t i = 0; CN_MUTANT(direct_waits_for_all) && i < d->group.n_peers; i++) {
-		needed =
-			CN_MIN(needed, d->group.peers[i].connection.out[CN_STREAM_SEQUENCED].start);
-	}
 	return cn_durable_sequences(d) && s->end - needed <= s->buffer.cap - d->host.limits.stream;
 }
 

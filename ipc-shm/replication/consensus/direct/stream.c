@@ -191,8 +191,7 @@ static void adapt_window(struct cn_stream_sender *s, const struct cn_stream_limi
 		c->window = c->ceiling = shrunk;
 	} else if (c->filled) {
 		c->ceiling = CN_MIN(c->ceiling + c->ceiling / 8, limits->buffer);
-		c->window =
-			CN_MUTANT(direct_fills_queues) ? c->ceiling : CN_MAX(2 * c->peak, shrunk);
+		c->window = CN_MAX(2 * c->peak, shrunk);
 		c->window = CN_MIN(c->window, c->ceiling);
 		if (!c->drained && !CN_MUTANT(direct_delay_ignored)) {
 			c->window =

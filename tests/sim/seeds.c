@@ -15,6 +15,9 @@
 /** Seeds with --full, or CORONET_TEST_FULL=1, unless the program has its own number. */
 #define SEEDS_FULL 10000u
 #define MARKS_MAX  64u
+/** The ceiling on runs with known violations: so many, and one more for so many seeds. */
+#define KNOWN_LEAST 2u
+#define KNOWN_EVERY 1500u
 
 static uint64_t seed = 1;
 static uint64_t step = 1;
@@ -50,6 +53,42 @@ static bool report(const struct cn_check *check, const char *predicate)
 		}
 	}
 	return predicate == NULL && check->n != 0;
+}
+
+static bool is_known(const struct cn_seeds_known *known, const struct cn_violation *v)
+{
+	while (known->id != NULL &&
+		(strcmp(known->id, v->id) != 0 || strstr(v->text, known->text) == NULL)) {
+		known++;
+	}
+	return known->id != NULL;
+}
+
+/** @return whether the run has violations, and only known ones; it then prints the first */
+static bool report_known(const struct cn_seeds_known *known, const struct cn_check *check)
+{
+	if (known == NULL || check->n == 0 || check->n > CN_CHECK_MAX) {
+		return false;
+	}
+	for (uint32_t i = 0; i < check->n; i++) {
+		if (!is_known(known, &check->v[i])) {
+			return false;
+		}
+	}
+	printf("known: %s: seed %" PRIu64 ": %s\n", check->v[0].id, seed, check->v[0].text);
+	return true;
+}
+
+/** @return whether the runs with known violations exceed their ceiling */
+static bool judge_known(uint64_t n_known, uint64_t n_seeds)
+{
+	const uint64_t ceiling = KNOWN_LEAST + n_seeds / KNOWN_EVERY;
+
+	if (n_known != 0) {
+		printf("%sknown: %" PRIu64 " of %" PRIu64 " runs; ceiling %" PRIu64 "\n",
+			n_known > ceiling ? "EXCEEDED: " : "", n_known, n_seeds, ceiling);
+	}
+	return n_known > ceiling;
 }
 
 /** @return how many of the marks were never seen */
@@ -95,6 +134,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	bool verbose = false;
 	bool judges_coverage = true;
 	uint32_t n_failed = 0;
+	uint64_t n_known = 0;
 	struct cn_check check;
 	int c;
 
@@ -124,13 +164,19 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	}
 	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++) {
 		program->run(seed, verbose, marks, &check);
-		n_failed += report(&check, until);
+		if (until == NULL && n_seeds > 1 && seed > n_full &&
+			report_known(program->known, &check)) {
+			n_known++;
+		} else {
+			n_failed += report(&check, until);
+		}
 		next_seed(program->explores && n_seeds == n_full && seed == program->n_seeds);
 	}
 	if (until != NULL) {
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
 		return n_failed == 0;
 	}
+	n_failed += judge_known(n_known, n_seeds);
 	if (step == 1 && n_seeds >= program->n_seeds) {
 		n_failed += judges_coverage ? report_marks(program, marks, n_seeds) : 0;
 		n_failed += program->judge_rates != NULL ? program->judge_rates(marks) : 0;

@@ -5,6 +5,11 @@
 
 #include "tests/sim/check/check.h"
 
+/** A rare violation of availability that is known: its predicate, and a part of its text. */
+struct cn_seeds_known {
+	const char *id, *text;
+};
+
 struct cn_seeds_program {
 	const char *name;
 	uint64_t n_seeds; /**< without --seeds; from so many on, each mark must occur */
@@ -18,6 +23,12 @@ struct cn_seeds_program {
 	void (*run)(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
 	/** Prints the rates of a sweep. @return how many exceed their ceilings. May be NULL. */
 	uint32_t (*judge_rates)(const uint64_t *marks);
+	/**
+	 * Ends with a NULL id; may be NULL. A sweep of seeds beyond the long form's counts the runs
+	 * that have only such violations, and fails if they exceed a ceiling. So a new range of
+	 * seeds fails only for something new. Every other seed, and a single one, is strict.
+	 */
+	const struct cn_seeds_known *known;
 };
 
 /** @return the exit status */

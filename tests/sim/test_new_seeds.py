@@ -18,13 +18,15 @@ SEEDS_A_DAY = 100000
 
 
 def explore(build, program, first, count):
-    """Whether these seeds pass. Prints the command, and the violations."""
+    """Whether these seeds pass. Prints the command, and the violations, known ones too."""
     command = [os.path.join(build, "tests", "sim", program), "--first", str(first),
                "--seeds", str(count), "--no-coverage"]
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           check=False)
-    print(f"{'FAILED' if done.returncode else 'ok':8}{' '.join(command)}\n"
-          f"{done.stdout if done.returncode else ''}", end="", flush=True)
+    shown = [line for line in done.stdout.splitlines()
+             if done.returncode or line.startswith("known:")]
+    print("\n".join([f"{'FAILED' if done.returncode else 'ok':8}{' '.join(command)}", *shown]),
+          flush=True)
     return done.returncode == 0
 
 

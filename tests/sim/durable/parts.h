@@ -4,10 +4,13 @@
 #define CN_SIM_DURABLE_PARTS_H
 
 #include "tests/sim/durable/run.h"
+#include "tests/sim/seeds.h"
 
 /* run.c */
 /** Runs one seed, adds to marks[N_MARKS], and reports the violations. */
 void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
+/** The rare violations of those runs that are known. They lose no write. */
+extern const struct cn_seeds_known cn_durable_known[];
 /** The process gets a turn at that time, or sooner. */
 void process_wake(struct slot *s, cn_ns at);
 /** Ends the process, if there is one; the next starts some time later. */

@@ -363,6 +363,9 @@ static void open_slot(struct slot *s, uint32_t idx, uint64_t seed)
 	process_wake(s, 0);
 }
 
+const struct cn_seeds_known cn_durable_known[] = {
+	{"D7", "is marked without a cause"}, {"D15", "trims entry"}, {NULL, NULL}};
+
 void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	struct cn_sim_options o;

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/** `count` per 100 of `base` stays below `ceiling`, but for `slack` cases in a small sweep. */
+/** `count` per 100 of `base` stays below `ceiling`, which `slack` cases raise in a small sweep. */
 static const struct rate {
 	const char *text;
 	enum cn_untidy_mark count, base;
@@ -84,10 +84,12 @@ uint32_t cn_rates_judge(const uint64_t *marks)
 
 	for (const struct rate *r = rates; r < rates + CN_ARRAY_LEN(rates); r++) {
 		double hundreds = (double)marks[r->base] / 100;
-		bool exceeded = (double)marks[r->count] > r->ceiling * hundreds + r->slack;
+		double rate = (double)marks[r->count] / hundreds;
+		double ceiling = r->ceiling + r->slack / hundreds;
+		bool exceeded = rate > ceiling;
 
-		printf("%s%9.2f %s; ceiling %g\n", exceeded ? "EXCEEDED:" : "",
-			(double)marks[r->count] / hundreds, r->text, r->ceiling);
+		printf("%s%9.2f %s; ceiling %.2f\n", exceeded ? "EXCEEDED:" : "", rate, r->text,
+			ceiling);
 		n_exceeded += exceeded;
 	}
 	return n_exceeded;

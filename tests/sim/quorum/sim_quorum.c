@@ -74,6 +74,9 @@ int main(int argc, char **argv)
 {
 #define MARK_TEXT(name, text) text,
 	static const char *const marks[] = {CN_UNTIDY_MARKS(MARK_TEXT)};
+	/* Both occur beside a node that loses most of its packets. */
+	static const struct cn_seeds_known known[] = {
+		{"Q2", "although a sound set"}, {"Q4", "without a ring"}, {NULL, NULL}};
 
 	/* The short form has the directed plays, and each kind of run with each option twice. */
 	return cn_seeds_main(argc, argv,
@@ -85,5 +88,6 @@ int main(int argc, char **argv)
 			.n_optional = CN_SEEN_N - CN_SEEN_LARGE - 1,
 			.marks = marks,
 			.run = run_seed,
-			.judge_rates = cn_rates_judge});
+			.judge_rates = cn_rates_judge,
+			.known = known});
 }

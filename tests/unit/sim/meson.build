@@ -17,3 +17,5 @@ test('sim_failover', executable('test_failover', 'test_failover.c',
   dependencies: [dep_unit, dep_sim]), env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('sim_check_failover', executable('test_check_failover', 'test_check_failover.c',
   dependencies: [dep_unit, dep_sim_check]), suite: 'unit')
+test('sim_seeds', executable('test_seeds', 'test_seeds.c', '../../sim/seeds.c',
+  '../../sim/mutants.c', dependencies: [dep_cmocka, dep_sim_check]), suite: 'unit')

@@ -50,6 +50,7 @@
 	X(reuse_of_cut_file, "a segment is reused although it was cut while it was the last") \
 	X(reuse_of_linked_file, "a segment is reused although a backup has a link to it") \
 	X(reuse_of_linked_spare, "a spare is reused although it was linked after its preparation") \
+	X(ahead_for_other_segment, "sectors that were formatted for one segment go into the next") \
 	X(reuse_unbounded, "every trimmed segment is kept as a spare") \
 	X(spares_outlast_loading, "loading leaves the spares of an earlier run") \
 	X(spares_fill_disk, "spares are kept on a full disk") \
@@ -116,6 +117,7 @@
 	X(direct_any_serial, "a follower numbers a message behind a gap") \
 	X(direct_any_epoch, "a follower takes another epoch's stream") \
 	X(direct_early_is_dropped, "a message that overtakes its election is dropped") \
+	X(direct_position_keeps_cache, "a POSITION with another chain continues the cache") \
 	X(direct_position_without_set, "a follower that skips keeps its set") \
 	X(direct_read_unrepeated, "a read that was skipped is not asked again") \
 	X(direct_evicts_unlogged, "the cache drops entries that the log lacks") \

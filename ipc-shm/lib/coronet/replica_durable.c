@@ -109,6 +109,11 @@ static void host_submit(void *env, struct cn_store_request *request)
 	cn_disk_thread_submit(r->disk, request);
 }
 
+static struct cn_formatted *host_format_ahead(void *env, const void *entries, size_t len)
+{
+	return cn_disk_thread_format_ahead(((const struct replica *)env)->disk, entries, len);
+}
+
 static uint64_t host_wall_clock(void *env)
 {
 	(void)env;
@@ -368,6 +373,26 @@ static cs_error_t open_directory(struct replica *r)
 	return CS_OK;
 }
 
+/**
+ * The buffers are ring buffers, through which every write moves on. So each page is made present
+ * now, and is a transparent hugepage if the kernel has one.
+ */
+static void *map_buffers(size_t len)
+{
+	const size_t page = (size_t)getpagesize();
+	uint8_t *memory =
+		mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (memory == MAP_FAILED) {
+		return NULL;
+	}
+	(void)madvise(memory, len, MADV_HUGEPAGE);
+	for (size_t at = 0; at < len; at += page) {
+		memory[at] = 0;
+	}
+	return memory;
+}
+
 static cs_error_t open_protocol(struct replica *r)
 {
 	struct cn_durable_host host = {.limits = CN_DURABLE_LIMITS,
@@ -381,6 +406,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.is_member = host_is_member,
 		.publish = host_publish,
 		.submit = host_submit,
+		.format_ahead = host_format_ahead,
 		.clock = host_clock,
 		.wall_clock = host_wall_clock,
 		.allocate = malloc,
@@ -396,10 +422,8 @@ static cs_error_t open_protocol(struct replica *r)
 		return cn_replica_refuse(
 			r->base.group, CS_ERR_NO_RESOURCES, "The replica gets no timer: %m.");
 	}
-	/* The buffers are rings, so writes would otherwise fault each page in, one by one. */
-	memory = mmap(NULL, cn_durable_size(&host.limits), PROT_READ | PROT_WRITE,
-		MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
-	if (memory == MAP_FAILED) {
+	memory = map_buffers(cn_durable_size(&host.limits));
+	if (memory == NULL) {
 		return cn_replica_refuse(r->base.group, CS_ERR_NO_MEMORY,
 			"There is no memory for the replica's %zu bytes.",
 			cn_durable_size(&host.limits));

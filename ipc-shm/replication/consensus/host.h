@@ -75,6 +75,8 @@ struct cn_durable_host {
 	void (*publish)(void *env, const void *record, size_t len);
 	/** Queues a request for the store; cn_durable_complete() gives it back. */
 	void (*submit)(void *env, struct cn_store_request *request);
+	/** Optional: cn_store_format_ahead(). */
+	struct cn_formatted *(*format_ahead)(void *env, const void *entries, size_t len);
 	/** The time that cn_durable_tick() is given. */
 	cn_ns (*clock)(void *env);
 	/** The time since 1970 [ns]. */

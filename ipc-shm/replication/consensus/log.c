@@ -276,14 +276,21 @@ static void note_voters(struct cn_durable_log *log, const uint8_t *batch, size_t
 	}
 }
 
+static size_t batch_cap(const struct cn_durable *d)
+{
+	return CN_MIN(4 * d->host.limits.batch, CN_STORE_BATCH_MAX);
+}
+
 static void append(struct cn_durable *d, struct cn_durable_queue *q)
 {
 	struct cn_durable_log *log = &d->log;
 	struct cn_store_request *r = &log->io.request;
-	size_t cap = CN_MIN(4 * d->host.limits.batch, CN_STORE_BATCH_MAX);
-	const struct cn_entry *first = cn_durable_queue_pin(q, log->last.index + 1, cap, &r->len);
+	const bool goes_on = cn_durable_queue_goes_on_from(q, &log->last);
+	const struct cn_entry *first =
+		cn_durable_queue_pin(q, log->last.index + 1, batch_cap(d), &r->len);
 
-	if (!cn_entry_follows(first, &log->last)) {
+	/* Only where a queue's entries meet others does it take a hash to tell that they fit. */
+	if (!goes_on && !cn_entry_follows(first, &log->last)) {
 		cn_durable_queue_unpin(q);
 		cn_durable_mismatch(d);
 		cn_durable_wake(d, d->now);
@@ -291,11 +298,29 @@ static void append(struct cn_durable *d, struct cn_durable_queue *q)
 	}
 	cn_assert(log->appending && !log->io.open);
 	r->data = first;
+	r->is_chained = true;
+	r->previous_chain = log->last.chain;
+	r->formatted = log->formatted;
+	log->formatted = NULL;
 	memcpy(log->next_voters, log->voters, sizeof log->voters);
 	if (d->history.voters.index > log->last.index) {
 		note_voters(log, r->data, r->len);
 	}
 	cn_durable_submit(d, &log->io, CN_STORE_APPEND, appended);
+}
+
+/** A whole batch waits, so the disk's thread is the bottleneck, and this one takes work off it. */
+static void format_ahead(struct cn_durable *d)
+{
+	const struct cn_durable_queue *q = &d->history.cache;
+	const struct cn_entry *first;
+	size_t len;
+
+	if (cn_durable_queue_has_next_batch(q, batch_cap(d)) && d->log.formatted == NULL &&
+		d->host.format_ahead != NULL) {
+		first = cn_durable_queue_next_batch(q, batch_cap(d), &len);
+		d->log.formatted = d->host.format_ahead(d->host.env, first, len);
+	}
 }
 
 /** Moves the promise and the mark on, in the state that is to be stored. */
@@ -452,6 +477,7 @@ void cn_durable_log_tick(struct cn_durable *d)
 	struct cn_durable_log *log = &d->log;
 
 	if (log->io.open) {
+		format_ahead(d);
 		return;
 	}
 	if (log->phase == CN_LOG_UNLOADED) {

@@ -41,7 +41,7 @@ void cn_durable_queue_clear(struct cn_durable_queue *q)
 {
 	q->ring.start = q->ring.end;
 	q->first = q->next;
-	q->seek_index = 0;
+	q->seek_index = q->batch_end = 0;
 }
 
 struct cn_entry *cn_durable_queue_push(struct cn_durable_queue *q, uint64_t index, uint32_t len)
@@ -62,11 +62,30 @@ struct cn_entry *cn_durable_queue_push(struct cn_durable_queue *q, uint64_t inde
 	return e;
 }
 
+/** @return the last entry of the batch that begins at this offset, which is not the gap */
+static const struct cn_entry *delimit(
+	const struct cn_durable_ring *r, uint64_t offset, size_t cap, size_t *ret_len)
+{
+	const struct cn_entry *last = cn_durable_ring_at(r, &offset);
+	uint64_t end = offset + cn_entry_size(last->len);
+
+	while (cn_durable_ring_continues(r, end)) {
+		const struct cn_entry *e = cn_durable_ring_at(r, &end);
+
+		if (end + cn_entry_size(e->len) - offset > cap) {
+			break;
+		}
+		end += cn_entry_size(e->len);
+		last = e;
+	}
+	*ret_len = (size_t)(end - offset);
+	return last;
+}
+
 const struct cn_entry *cn_durable_queue_pin(
 	struct cn_durable_queue *q, uint64_t index, size_t cap, size_t *ret_len)
 {
 	const struct cn_entry *first;
-	uint64_t end;
 
 	cn_assert(cn_durable_queue_has(q, index));
 	if (q->seek_index < q->first || q->seek_index > index) {
@@ -79,16 +98,19 @@ const struct cn_entry *cn_durable_queue_pin(
 		first = cn_durable_ring_at(&q->ring, &q->seek_offset);
 	}
 	q->ring.pin = q->seek_offset;
-	end = q->seek_offset + cn_entry_size(first->len);
-	while (cn_durable_ring_continues(&q->ring, end)) {
-		const struct cn_entry *e = cn_durable_ring_at(&q->ring, &end);
+	q->batch_last = cn_entry_point(delimit(&q->ring, q->seek_offset, cap, ret_len));
+	q->batch_end = q->seek_offset + *ret_len;
+	return first;
+}
 
-		if (end + cn_entry_size(e->len) - q->seek_offset > cap) {
-			break;
-		}
-		end += cn_entry_size(e->len);
-	}
-	*ret_len = (size_t)(end - q->seek_offset);
+const struct cn_entry *cn_durable_queue_next_batch(
+	const struct cn_durable_queue *q, size_t cap, size_t *ret_len)
+{
+	uint64_t offset = q->batch_end;
+	const struct cn_entry *first = cn_durable_ring_at(&q->ring, &offset);
+
+	cn_assert(cn_durable_queue_has_next_batch(q, cap));
+	(void)delimit(&q->ring, offset, cap, ret_len);
 	return first;
 }
 

@@ -3,11 +3,15 @@
  * The buffers of a durable replica: a ring buffer of records that are never split, and on top of it
  * a queue of consecutive entries. Neighbouring records are contiguous, except where the ring wraps,
  * so a batch goes to the disk or into a message without a copy. Offsets only grow.
+ *
+ * Each entry of a queue is chained to the one pushed before, unless the queue was cleared between.
  */
 #ifndef CN_DURABLE_QUEUE_H
 #define CN_DURABLE_QUEUE_H
 
 #include "ipc-shm/replication/disk_log/entry.h"
+
+#include <string.h>
 
 #define CN_DURABLE_NO_OFFSET UINT64_MAX
 
@@ -23,6 +27,8 @@ struct cn_durable_queue {
 	struct cn_durable_ring ring;
 	uint64_t first, next;             /**< it holds the indexes from `first` to before `next` */
 	uint64_t seek_index, seek_offset; /**< where the last batch began */
+	uint64_t batch_end; /**< the offset behind that batch; 0: the queue was cleared since */
+	struct cn_log_point batch_last;
 };
 
 /** @param mem [cap] aligned to 8. @role owner */
@@ -89,6 +95,24 @@ struct cn_entry *cn_durable_queue_push(struct cn_durable_queue *q, uint64_t inde
  */
 const struct cn_entry *cn_durable_queue_pin(
 	struct cn_durable_queue *q, uint64_t index, size_t cap, size_t *ret_len);
+
+/** True if the last batch ends at this point, so that the next follows it. @role owner */
+static inline bool cn_durable_queue_goes_on_from(
+	const struct cn_durable_queue *q, const struct cn_log_point *point)
+{
+	return q->batch_end != 0 && memcmp(&q->batch_last, point, sizeof *point) == 0;
+}
+
+/** True if a batch is pinned, and the one behind it cannot grow any more. @role owner */
+static inline bool cn_durable_queue_has_next_batch(const struct cn_durable_queue *q, size_t cap)
+{
+	return q->ring.end - q->batch_end > cap && q->batch_end != 0 &&
+	       q->ring.pin != CN_DURABLE_NO_OFFSET;
+}
+
+/** As cn_durable_queue_pin() for that batch, but pins nothing. @return as that. @role owner */
+const struct cn_entry *cn_durable_queue_next_batch(
+	const struct cn_durable_queue *q, size_t cap, size_t *ret_len);
 
 /** @role owner */
 void cn_durable_queue_unpin(struct cn_durable_queue *q);

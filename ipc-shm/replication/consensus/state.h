@@ -119,6 +119,7 @@ struct cn_durable_log {
 	struct cn_log_point last;
 	struct cn_voters voters[2];      /**< the latest in the log, and the one before */
 	struct cn_voters next_voters[2]; /**< the same after the open append */
+	struct cn_formatted *formatted;  /**< for the next append, or NULL */
 	struct cn_snapshot_info snapshot;
 	uint64_t snapshot_len, disk_len;
 	uint64_t padding;    /**< of the batches that were appended since that snapshot [bytes] */

@@ -284,6 +284,12 @@ void cn_disk_thread_submit(struct cn_disk_thread *disk, struct cn_store_request 
 	wake(&disk->requests);
 }
 
+struct cn_formatted *cn_disk_thread_format_ahead(
+	struct cn_disk_thread *disk, const void *entries, size_t len)
+{
+	return cn_store_format_ahead(disk->store, entries, len);
+}
+
 struct cn_store_request *cn_disk_thread_take(struct cn_disk_thread *disk)
 {
 	if (disk->taken == atomic_load(&disk->executed)) {

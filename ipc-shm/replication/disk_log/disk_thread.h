@@ -28,6 +28,10 @@ void cn_disk_thread_close(struct cn_disk_thread *disk);
 /** Queues a request; fewer than CN_DISK_QUEUE_MAX must be open. Never waits. @role owner */
 void cn_disk_thread_submit(struct cn_disk_thread *disk, struct cn_store_request *request);
 
+/** As cn_store_format_ahead(), on the caller's thread. @return as that. @role owner */
+struct cn_formatted *cn_disk_thread_format_ahead(
+	struct cn_disk_thread *disk, const void *entries, size_t len);
+
 /**
  * Makes no system call.
  *

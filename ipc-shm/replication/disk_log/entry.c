@@ -2,8 +2,9 @@
 /* The checks and the chained checksum of log entries. */
 #include "ipc-shm/replication/disk_log/entry.h"
 
+#include "ipc-shm/replication/disk_log/xxh3.h"
+
 #include <string.h>
-#include <xxhash.h>
 
 static uint64_t chain_of(const struct cn_entry *entry, uint64_t previous)
 {
@@ -40,6 +41,6 @@ const struct cn_entry *cn_entry_at(const void *data, size_t len)
 
 bool cn_entry_follows(const struct cn_entry *entry, const struct cn_log_point *previous)
 {
-	return entry->index == previous->index + 1 && entry->epoch >= previous->epoch &&
+	return cn_entry_is_next(entry, previous) &&
 	       entry->chain == chain_of(entry, previous->chain);
 }

@@ -78,6 +78,13 @@ static inline struct cn_log_point cn_entry_point(const struct cn_entry *entry)
 	return (struct cn_log_point){entry->epoch, entry->index, entry->chain, entry->time_ns};
 }
 
+/** The part of cn_entry_follows() that reads no data. */
+static inline bool cn_entry_is_next(
+	const struct cn_entry *entry, const struct cn_log_point *previous)
+{
+	return entry->index == previous->index + 1 && entry->epoch >= previous->epoch;
+}
+
 /**
  * Sets entry->chain and zeroes the padding, once the other fields and the data are in place.
  *

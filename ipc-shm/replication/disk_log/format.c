@@ -2,6 +2,7 @@
 /* Names, headers and sectors of a replica's files. */
 #include "ipc-shm/replication/disk_log/format.h"
 
+#include "ipc-shm/replication/disk_log/xxh3.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -9,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 static const char *const prefixes[] = {
 	[CN_FILE_SEGMENT] = "segment-",
@@ -123,17 +123,28 @@ void cn_format_batch(
 
 	cn_assert(len <= CN_STORE_BATCH_MAX);
 	for (uint16_t i = 0; i < n_sectors; i++) {
-		const size_t part = len < CN_SECTOR_PAYLOAD ? len : CN_SECTOR_PAYLOAD;
+		size_t part = len < CN_SECTOR_PAYLOAD ? len : CN_SECTOR_PAYLOAD;
 		struct cn_sector *sector = &ret[i];
 
+		/* For a length that it knows to be short gcc emits `rep movs`, which is slower. */
+		__asm__("" : "+r"(part));
 		sector->position = i;
 		sector->n_sectors = n_sectors;
 		sector->first = first;
 		memcpy(sector->payload, next, part);
-		memset(sector->payload + part, 0, CN_SECTOR_PAYLOAD - part);
+		if (part < CN_SECTOR_PAYLOAD) {
+			memset(sector->payload + part, 0, CN_SECTOR_PAYLOAD - part);
+		}
 		sector->checksum = sector_checksum(sector, key + (uint64_t)i * CN_SECTOR);
 		next += part;
 		len -= part;
+	}
+}
+
+void cn_format_add_key(struct cn_sector *batch, uint64_t key)
+{
+	for (struct cn_sector *sector = batch; sector < batch + batch->n_sectors; sector++) {
+		sector->checksum += key;
 	}
 }
 

@@ -125,6 +125,9 @@ uint64_t cn_format_file_key(uint64_t salt, uint64_t number);
 void cn_format_batch(
 	const void *entries, size_t len, uint32_t first, uint64_t key, struct cn_sector *ret);
 
+/** Gives its key to a batch that was formatted with the key 0. @role any */
+void cn_format_add_key(struct cn_sector *batch, uint64_t key);
+
 /**
  * @param key     the file's, without the offset
  * @param old_key as in the file's header

@@ -57,7 +57,7 @@ bool cn_log_has_kind(const void *entries, size_t len, enum cn_entry_kind kind);
 /** @return true if the last segment has room for len bytes of entries @role owner */
 bool cn_log_has_room(const struct cn_store *store, size_t len);
 /** CN_STORE_APPEND. @return how it ended @role owner */
-enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len);
+enum cn_io cn_log_append(struct cn_store *store, const struct cn_store_request *request);
 /** CN_STORE_TRUNCATE. @return how it ended @role owner */
 enum cn_io cn_log_truncate(struct cn_store *store, uint64_t index);
 /** CN_STORE_TRIM. @return how it ended @role owner */

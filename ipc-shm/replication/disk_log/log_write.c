@@ -169,15 +169,21 @@ enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point prev
 	return CN_IO_OK;
 }
 
-/** Checks that entries[len] continue the log, and moves *last to their end. */
-static bool follow(const uint8_t *entries, size_t len, struct cn_log_point *last)
+/** Checks that an append's entries continue the log, and moves *last to their end. */
+static bool follow(const struct cn_store_request *r, struct cn_log_point *last)
 {
-	for (size_t offset = 0; offset < len;) {
-		const struct cn_entry *entry = cn_entry_at(entries + offset, len - offset);
+	if (r->is_chained && r->previous_chain != last->chain) {
+		return false;
+	}
+	for (size_t offset = 0; offset < r->len;) {
+		const struct cn_entry *entry =
+			cn_entry_at((const uint8_t *)r->data + offset, r->len - offset);
 
-		if (entry == NULL || !cn_entry_follows(entry, last)) {
+		if (entry == NULL || !(r->is_chained ? cn_entry_is_next(entry, last)
+						     : cn_entry_follows(entry, last))) {
 			return false;
 		}
+		cn_dassert(cn_entry_follows(entry, last));
 		*last = cn_entry_point(entry);
 		offset += cn_entry_size(entry->len);
 	}
@@ -203,14 +209,33 @@ bool cn_log_has_room(const struct cn_store *store, size_t len)
 	       store->tail_end + CN_BATCH_SPAN(len) <= store->segments[store->n_segments - 1].len;
 }
 
-enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len)
+/** @return the sectors of an append to the end of the last segment; `chain` is its last entry's */
+static const struct cn_sector *format(
+	struct cn_store *store, const struct cn_store_request *r, uint64_t chain)
 {
+	const uint64_t segment_first = store->segments[store->n_segments - 1].first;
+	const uint32_t first = (uint32_t)(store->last.index + 1 - segment_first);
+	const uint64_t key = store->tail.key + store->tail_end;
+	struct cn_sector *ready =
+		r->formatted != NULL ? cn_ahead_take(r->formatted, r->len, first, chain) : NULL;
+
+	atomic_store_explicit(&store->ahead.segment_first, segment_first, memory_order_relaxed);
+	if (ready != NULL) {
+		cn_format_add_key(ready, key);
+		return ready;
+	}
+	cn_format_batch(r->data, r->len, first, key, store->output);
+	return store->output;
+}
+
+enum cn_io cn_log_append(struct cn_store *store, const struct cn_store_request *request)
+{
+	const size_t len = request->len;
 	const size_t span = CN_BATCH_SPAN(len);
 	struct cn_log_point last = store->last;
-	uint32_t first;
 	int rc;
 
-	if (len == 0 || len > CN_STORE_BATCH_MAX || !follow(entries, len, &last)) {
+	if (len == 0 || len > CN_STORE_BATCH_MAX || !follow(request, &last)) {
 		return cn_store_say(store, CN_IO_REFUSED, NULL,
 			"a batch of %zu bytes does not continue the log after entry %" PRIu64, len,
 			last.index);
@@ -227,10 +252,8 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 		store->reader.window_offset + store->reader.window_len > store->tail_end) {
 		store->reader.window_len = 0; /* it has this batch's place as unwritten */
 	}
-	first = (uint32_t)(store->last.index + 1 - store->segments[store->n_segments - 1].first);
-	cn_format_batch(entries, len, first, store->tail.key + store->tail_end, store->output);
-	rc = (store->options.no_sync ? store->fs->write : store->fs->write_synced)(
-		store->fs, store->tail.file, store->output, span, store->tail_end);
+	rc = (store->options.no_sync ? store->fs->write : store->fs->write_synced)(store->fs,
+		store->tail.file, format(store, request, last.chain), span, store->tail_end);
 	if (rc < 0) {
 		if (!CN_MUTANT(refused_batch_overwritten)) {
 			cn_log_close_tail(store); /* the batch may be torn */

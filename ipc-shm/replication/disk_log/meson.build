@@ -1,9 +1,12 @@
 # The directory of a durable replica. The simulator links it too, above a file system of its own.
 dep_xxhash = dependency('libxxhash', version: '>=0.8')
+has_xxh3_dispatch = meson.get_compiler('c').has_function('XXH3_64bits_dispatch',
+  prefix: '#include <xxh_x86dispatch.h>', dependencies: dep_xxhash)
 store_lib = static_library('store',
-  'check.c', 'disk_thread.c', 'entry.c', 'files.c', 'format.c', 'fs_caveat.c', 'fs_posix.c',
-  'load.c', 'log_read.c', 'log_write.c', 'maintenance.c', 'offline.c', 'recovery.c', 'reuse.c',
-  'snapshot.c', 'state_file.c', 'store.c', 'thread_placement.c', 'watermark.c',
+  'ahead.c', 'check.c', 'disk_thread.c', 'entry.c', 'files.c', 'format.c', 'fs_caveat.c',
+  'fs_posix.c', 'load.c', 'log_read.c', 'log_write.c', 'maintenance.c', 'offline.c', 'recovery.c',
+  'reuse.c', 'snapshot.c', 'state_file.c', 'store.c', 'thread_placement.c', 'watermark.c',
+  c_args: has_xxh3_dispatch ? ['-DHAVE_XXH3_DISPATCH'] : [],
   include_directories: root_inc,
   dependencies: [dep_xxhash, dep_threads],
   gnu_symbol_visibility: 'hidden',

@@ -96,7 +96,10 @@ enum cn_store_op {
 	CN_STORE_LOAD,
 	/** Stores `state`. An empty directory needs this before any other change. */
 	CN_STORE_STATE,
-	/** Appends the sealed entries in data[len], behind the last. Sets `last` and `padding`. */
+	/**
+	 * Appends the sealed entries in data[len], behind the last. Sets `last` and `padding`.
+	 * `is_chained` and `formatted` only save work.
+	 */
 	CN_STORE_APPEND,
 	/** Removes the entries after `index`, which is not below the snapshot's. Sets `last`. */
 	CN_STORE_TRUNCATE,
@@ -155,6 +158,8 @@ enum cn_store_result {
 	CN_STORE_FAILED,
 };
 
+struct cn_formatted; /* ahead.h */
+
 /** A request, and then its completion. Each operation names the fields that it uses. */
 struct cn_store_request {
 	enum cn_store_op op;
@@ -172,6 +177,10 @@ struct cn_store_request {
 		struct cn_snapshot_info snapshot;
 		struct cn_store_found *found;
 	};
+	/** The caller has made or checked each entry's chain, from `previous_chain` on. */
+	bool is_chained;
+	uint64_t previous_chain;
+	struct cn_formatted *formatted; /**< the last result of cn_store_format_ahead(), or NULL */
 
 	enum cn_store_result result;
 	int error; /**< always set: the errno behind `text`, or 0 */

@@ -92,6 +92,7 @@ void cn_store_close(struct cn_store *store)
 		store->fs->unlock(store->fs);
 	}
 	free(store->segments);
+	cn_ahead_fini(&store->ahead);
 	free(store->output);
 	free(store->reader.window);
 	free(store->reader.batch.entries);
@@ -177,7 +178,7 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 		return store_state(store, &request->state);
 	case CN_STORE_APPEND:
 		request->padding = CN_BATCH_SPAN(request->len) - request->len;
-		return cn_log_append(store, request->data, request->len);
+		return cn_log_append(store, request);
 	case CN_STORE_TRUNCATE:
 		return cn_log_truncate(store, request->index);
 	case CN_STORE_READ:

@@ -87,4 +87,14 @@ const char *cn_store_name(const struct cn_store *store);
 /** @return what mends a failure with this errno; NULL if the disk is full or bad @role any */
 const char *cn_store_remedy(int error);
 
+/**
+ * Does most of the computing for the next append, whose entries these are likely to be. The
+ * submitter of requests may call it once during each append, also while another thread executes it.
+ *
+ * @param entries [len, 1 to CN_STORE_BATCH_MAX] whole and sealed; not kept
+ * @return for `formatted` of the next append; NULL: no memory
+ * @role any
+ */
+struct cn_formatted *cn_store_format_ahead(struct cn_store *store, const void *entries, size_t len);
+
 #endif

@@ -6,6 +6,7 @@
 #ifndef CN_STORE_PARTS_H
 #define CN_STORE_PARTS_H
 
+#include "ipc-shm/replication/disk_log/ahead.h"
 #include "ipc-shm/replication/disk_log/format.h"
 #include "ipc-shm/replication/disk_log/reuse.h"
 
@@ -137,6 +138,7 @@ struct cn_store {
 
 	struct cn_watermark watermark;
 	struct cn_store_checked checked;
+	struct cn_ahead ahead;
 	struct cn_maintenance maintenance;
 };
 

@@ -182,6 +182,11 @@ static void schedule(struct slot *s)
 	cn_sim_at(run.sim, CN_MAX(at, s->disk_slow_until), execute, s, s->incarnation);
 }
 
+struct cn_formatted *disk_format_ahead(void *env, const void *entries, size_t len)
+{
+	return cn_store_format_ahead(((struct slot *)env)->store, entries, len);
+}
+
 void disk_submit(void *env, struct cn_store_request *request)
 {
 	struct slot *s = env;

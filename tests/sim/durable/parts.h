@@ -79,6 +79,7 @@ bool disk_recover(struct slot *s);
 int disk_open(struct slot *s);
 void disk_close(struct slot *s, bool power_failure);
 void disk_submit(void *env, struct cn_store_request *request);
+struct cn_formatted *disk_format_ahead(void *env, const void *entries, size_t len);
 /** Hands the replica its completions. */
 void disk_poll(struct slot *s);
 /** Whether this replica's disk has ever had that entry, or a later one. */

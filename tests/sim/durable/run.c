@@ -77,6 +77,7 @@ static void process_start(struct slot *s)
 		.flush = datagrams_flush,
 		.publish = link_publish,
 		.submit = disk_submit,
+		.format_ahead = disk_format_ahead,
 		.clock = monotonic_clock,
 		.wall_clock = wall_clock,
 		.allocate = malloc,

@@ -353,6 +353,29 @@ static void a_follower_that_skips_learns_the_set(void **state)
 	assert_int_equal(c->n_applied, OVERRUN);
 }
 
+/** The sequencer's log has the same length, but differs, as after a message that was damaged. */
+static void a_position_of_another_chain_continues_no_log(void **state)
+{
+	struct cn_direct_sequencer *s;
+	struct cn_durable_msg m;
+
+	(void)state;
+	begin_direct();
+	write_some(a, 2, 8);
+	s = &a->d->direct.sequencer;
+	m = (struct cn_durable_msg){.header = cn_durable_header(a->d, CN_DURABLE_POSITION),
+		.position = {.head = a->d->history.head, .voters = a->d->history.voters}};
+	m.position.head.chain++;
+	s->serial += 2;
+	cn_direct_put(&s->buffer, &s->end,
+		(struct cn_direct_frame){
+			.epoch = epoch(), .proposer = a->d->election.proposer, .serial = s->serial},
+		&m);
+	write_some(a, 1, 8);
+	assert_int_equal(cn_bed_status(c).counters.skips, 1);
+	assert_int_equal(c->d->log.last.index, m.position.head.index);
+}
+
 static void a_follower_that_skips_completes_its_write_and_read(void **state)
 {
 	(void)state;
@@ -742,6 +765,7 @@ int main(int argc, char **argv)
 		DIRECT(a_message_waits_for_its_election),
 		DIRECT(a_check_takes_its_entry_from_the_sequencer),
 		DIRECT(a_follower_that_skips_learns_the_set),
+		DIRECT(a_position_of_another_chain_continues_no_log),
 		DIRECT(a_follower_that_skips_completes_its_write_and_read),
 		DIRECT(catching_up_ends_on_full_links),
 		DIRECT(a_voter_that_cannot_catch_up_is_left_behind),

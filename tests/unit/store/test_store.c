@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "ipc-shm/replication/disk_log/ahead.h"
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "ipc-shm/replication/disk_log/format.h"
 #include "ipc-shm/replication/disk_log/recovery.h"
@@ -358,6 +359,72 @@ static void append(uint32_t len)
 		CN_STORE_OK);
 }
 
+/** The next entry of the log, with 8 bytes. */
+struct next_entry {
+	struct cn_entry head;
+	uint64_t data;
+};
+
+static struct next_entry next_entry(uint64_t data)
+{
+	struct next_entry e = {
+		{.epoch = 3, .index = request.last.index + 1, .len = 8, .kind = CN_ENTRY_WRITE},
+		data};
+
+	cn_entry_seal(&e.head, request.last.chain);
+	return e;
+}
+
+static void a_chained_append_must_name_the_last_entry(void **state)
+{
+	struct next_entry e;
+	struct cn_store_request r = {
+		.op = CN_STORE_APPEND, .data = &e, .len = sizeof e, .is_chained = true};
+
+	(void)state;
+	restore();
+	load((struct cn_store_options){0});
+	e = next_entry(1);
+	r.previous_chain = request.last.chain + 1;
+	assert_int_equal(execute(r), CN_STORE_REFUSED);
+	r.previous_chain--;
+	assert_int_equal(execute(r), CN_STORE_OK);
+	r.previous_chain = request.last.chain;
+	assert_int_equal(execute(r), CN_STORE_REFUSED); /* by its index */
+}
+
+/** Every other guess is of another entry, and some are for the segment before. */
+static void a_batch_that_was_formatted_ahead_is_used_if_it_fits(void **state)
+{
+	const struct cn_store_options options = {.segment_len = 8 * CN_FS_BLOCK};
+	struct cn_log_point last;
+	uint32_t n_used = 0;
+
+	(void)state;
+	restore();
+	load(options);
+	for (uint64_t i = 0; i < 40; i++) {
+		const struct next_entry e = next_entry(0);
+		const struct next_entry guess = next_entry(i % 2);
+		struct cn_formatted *formatted = cn_store_format_ahead(store, &guess, sizeof guess);
+		const uint64_t without_key = formatted->sectors->checksum;
+
+		assert_int_equal(execute((struct cn_store_request){.op = CN_STORE_APPEND,
+					 .data = &e,
+					 .len = sizeof e,
+					 .formatted = formatted}),
+			CN_STORE_OK);
+		n_used += formatted->sectors->checksum != without_key;
+		while (cn_store_maintain(store)) {
+		}
+	}
+	assert_in_range(n_used, 10, 19);
+	last = request.last;
+	load(options);
+	assert_false(found.damaged);
+	assert_memory_equal(&found.last, &last, sizeof last);
+}
+
 /** Appends one entry of so many bytes, and does the maintenance that is due. @return its steps */
 static uint32_t append_and_maintain(uint32_t len)
 {
@@ -565,6 +632,8 @@ int main(int argc, char **argv)
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
 		TEST(one_rule_decides_each_start),
 		TEST(small_appends_pace_the_zeros_of_the_next_segment),
+		TEST(a_chained_append_must_name_the_last_entry),
+		TEST(a_batch_that_was_formatted_ahead_is_used_if_it_fits),
 		TEST(long_appends_need_no_zeros),
 		TEST(the_next_segment_does_not_wait_for_a_deletion),
 		TEST(a_pass_over_the_log_reads_each_block_once),

@@ -11,7 +11,8 @@ static void take_position(struct cn_durable *d, const struct cn_durable_position
 {
 	struct cn_durable_history *h = &d->history;
 
-	if (p->head.index != h->head.index) {
+	if (p->head.index != h->head.index || (!cn_durable_same_point(&p->head, &h->head) &&
+						      !CN_MUTANT(direct_position_keeps_cache))) {
 		cn_durable_queue_clear(&h->cache);
 	}
 	h->head = p->head;

@@ -110,6 +110,8 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 			: socket(local->sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	unsigned zone = m->zone[link][0] != '\0' ? if_nametoindex(m->zone[link]) : 0;
 	union cn_conf_sockaddr here = in_zone(*local, zone);
+	const uint8_t *notice = link == CN_WATCHER_WATCH_LINK ? m->watch_notice : m->notice;
+	uint32_t notice_len = link == CN_WATCHER_WATCH_LINK ? m->watch_notice_len : m->notice_len;
 	int tos = m->dscp << 2;
 
 	if (fd < 0) {
@@ -122,7 +124,7 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 			if (p->link == link) {
 				union cn_conf_sockaddr to = in_zone(p->addr, zone);
 
-				(void)!sendto(fd, m->notice, m->notice_len, 0, &to.sa, len);
+				(void)!sendto(fd, notice, notice_len, 0, &to.sa, len);
 			}
 		}
 	}
@@ -150,12 +152,12 @@ int main(void)
 		return CN_WATCHER_CANNOT_WAIT;
 	}
 	m = &page->msg[page->current % CN_ARRAY_LEN(page->msg)];
-	for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+	for (uint32_t link = 0; link < CN_WATCHER_LINKS; link++) {
 		set_scopes(m, link);
 	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(pauses_ms); i++) {
 		(void)poll(NULL, 0, pauses_ms[i]);
-		for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+		for (uint32_t link = 0; link < CN_WATCHER_LINKS; link++) {
 			send_notices(m, link);
 		}
 	}

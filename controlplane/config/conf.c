@@ -43,6 +43,7 @@ void cn_conf_fini(struct cn_conf *c)
 	free(c->rdma.device);
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		free(c->nodes[i].name);
+		free(c->nodes[i].watch.text);
 		for (size_t k = 0; k < CN_CONF_LINKS; k++) {
 			free(c->nodes[i].ring[k].text);
 		}

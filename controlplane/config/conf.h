@@ -111,6 +111,7 @@ struct cn_conf_node {
 	bool nodeid_made; /**< nodeid comes from the IPv4 address, not from the file */
 	char *name;       /**< or NULL */
 	struct cn_conf_addr ring[CN_CONF_LINKS];
+	struct cn_conf_addr watch; /**< without a port; see conf_watch.h */
 };
 
 /** Where messages go: for all, or for one subsystem. */

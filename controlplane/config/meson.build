@@ -24,6 +24,7 @@ config_src = files(
   'parse/conf_scan.c',
   'parse/conf_text.c',
   'apply/conf_timers.c',
+  'apply/conf_watch.c',
   'parse/conf_tree.c',
   'rt_budget.c',
   'schema/schema.c',

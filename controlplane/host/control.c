@@ -152,6 +152,7 @@ static void publish_status(struct cn_control *c)
 		cn_control_keys_poll(c);
 		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 		cn_control_files_poll(c);
+		cn_notice_socket_poll(&c->notices, c->conf.conf);
 		c->keys_at = c->now + STATUS_INTERVAL;
 	}
 	cn_control_patience(c);
@@ -264,6 +265,9 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 		break;
 	case CN_CONTROL_WATCHER:
 		cn_watcher_lost(&c->watcher);
+		break;
+	case CN_CONTROL_NOTICES:
+		cn_notice_socket_read(&c->notices, c->conf.conf, c->now);
 		break;
 	}
 }
@@ -409,12 +413,21 @@ static void start_watcher(struct cn_control *c)
 	const struct cn_control_guest *guest = c->conf.guest;
 	const struct cn_watcher_conf how = {.program = guest != NULL ? guest->watcher : NULL,
 		.incarnation = c->planes.detector.incarnation,
+		.uses_links = kernel_reaches_peers(&c->planes),
 		.keys = &c->rekey,
 		.epfd = c->epfd,
 		.tag = CN_CONTROL_WATCHER};
+	const struct cn_notice_socket_conf notices = {.keys = &c->rekey,
+		.channel = c->planes.channel,
+		.epfd = c->epfd,
+		.tag = CN_CONTROL_NOTICES};
 
-	if (how.incarnation != 0 && (guest == NULL || guest->watcher != NULL) &&
-		kernel_reaches_peers(&c->planes)) {
+	if (how.incarnation == 0) {
+		return;
+	}
+	cn_notice_socket_start(&c->notices, &notices, c->conf.conf);
+	/* Also with nobody to tell: a reload may bring watch addresses. */
+	if (guest == NULL || guest->watcher != NULL) {
 		cn_watcher_start(&c->watcher, &how, c->conf.conf);
 	}
 }
@@ -458,6 +471,7 @@ struct cn_core *cn_control_core(struct cn_control *c)
 void cn_control_close(struct cn_control *c)
 {
 	if (c != NULL) {
+		cn_notice_socket_stop(&c->notices);
 		cn_watcher_report(&c->watcher);
 		cn_control_parts_close(c);
 		free(c);

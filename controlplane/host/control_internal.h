@@ -20,6 +20,7 @@
 #include "controlplane/host/reload/reload.h"
 #include "controlplane/host/ring_id_store.h"
 #include "controlplane/host/setup/dataplane_setup.h"
+#include "controlplane/host/watcher/notice_socket.h"
 #include "controlplane/host/watcher/watcher.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
@@ -48,7 +49,8 @@ enum cn_control_tag {
 	CN_CONTROL_STATUS_SOCKET,
 	CN_CONTROL_OFFICE,
 	CN_CONTROL_NAMES,
-	CN_CONTROL_WATCHER
+	CN_CONTROL_WATCHER,
+	CN_CONTROL_NOTICES
 };
 
 /** How far the daemon has stopped. */
@@ -90,6 +92,7 @@ struct cn_control {
 	bool die_wanted;  /**< at once, without leaving */
 	struct cn_manage manage;
 	struct cn_watcher watcher;
+	struct cn_notice_socket notices;
 	struct cn_rekey rekey;
 	struct cn_reload reload;
 	struct cn_precheck precheck;

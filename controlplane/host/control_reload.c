@@ -52,6 +52,7 @@ static void apply(void *env, const struct cn_conf *conf, bool warn)
 	cn_control_memb_conf(c, &mc);
 	cn_effects_reconf(c->effects, &mc);
 	cn_watcher_reconf(&c->watcher, conf);
+	cn_notice_socket_poll(&c->notices, conf);
 }
 
 static void keys_renewed(void *env)

@@ -125,7 +125,8 @@ static bool lane_arm(struct lane *l)
 bool cn_channel_command(struct cn_channel *ch, const struct cn_channel_item *it)
 {
 	bool may_fail = it->kind == CN_CMD_SEND || it->kind == CN_CMD_SEND_LAST ||
-			it->kind == CN_CMD_QUORATE || it->kind >= CN_CMD_OTHER;
+			it->kind == CN_CMD_QUORATE || it->kind == CN_CMD_ENDED ||
+			it->kind >= CN_CMD_OTHER;
 
 	return lane_put(&ch->command, it, may_fail);
 }

@@ -47,6 +47,7 @@ enum cn_cmd_kind {
 	CN_CMD_QUORATE,   /**< `quorum_rule`: whether the ring has quorum, and what that takes */
 	CN_CMD_PONG,      /**< the answer to CN_EVT_PING */
 	CN_CMD_KEYRING,   /**< `keyring`: a step of a key change, returned by CN_EVT_KEYRING */
+	CN_CMD_ENDED,     /**< `ended`: a watcher has reported this; may be lost */
 	CN_CMD_QUIT,      /**< leave the poll loop */
 	CN_CMD_OTHER = 64
 };
@@ -86,6 +87,10 @@ struct cn_channel_item {
 		struct cn_keyring_request *keyring;
 		struct cn_quorum_rule quorum_rule;
 		struct cn_limits synced;
+		struct {
+			uint32_t nodeid;
+			uint64_t incarnation;
+		} ended;
 		struct {
 			struct cn_frame *frame;
 			uint32_t to; /**< node id, or CN_TO_ALL */
@@ -159,7 +164,7 @@ void cn_channel_close(struct cn_channel *ch);
 /**
  * Control to data.
  *
- * @return true; false if the ring is full, which only CN_CMD_SEND, SEND_LAST, QUORATE and
+ * @return true; false if the ring is full, which only CN_CMD_SEND, SEND_LAST, QUORATE, ENDED and
  *   CN_CMD_OTHER kinds can see: nothing has been taken then
  * @role control
  */

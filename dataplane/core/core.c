@@ -289,6 +289,9 @@ static CN_NOINLINE void take_command(struct cn_core *c, const struct cn_channel_
 		send_event(c,
 			&(struct cn_channel_item){.kind = CN_EVT_KEYRING, .keyring = it->keyring});
 		break;
+	case CN_CMD_ENDED:
+		cn_detect_ended(c, it->ended.nodeid, it->ended.incarnation);
+		break;
 	case CN_CMD_QUIT:
 		c->quit = true;
 		break;

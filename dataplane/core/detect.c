@@ -81,6 +81,15 @@ static void take_limits(struct cn_core *c)
 	c->split_above = cn_path_mtu_split_above(c->detector, false);
 }
 
+void cn_detect_ended(struct cn_core *c, uint32_t nodeid, uint64_t incarnation)
+{
+	uint8_t packet[CN_ENDED_LEN];
+
+	cn_ended_encode(&(struct cn_ended){.nodeid = nodeid, .incarnation = incarnation}, packet);
+	cn_detector_on_packet(c->detector, packet, sizeof packet, c->now);
+	take_limits(c);
+}
+
 /** A path that has narrowed must be found before its member gives up for `fail_recv_const`. */
 static void probe_stall(struct cn_core *c)
 {

@@ -43,6 +43,9 @@ uint32_t cn_detect_run(struct cn_core *c, bool more_waits);
 /** The ring was handed to the control plane. @role data */
 void cn_detect_ring_down(struct cn_core *c, enum cn_down why);
 
+/** A notice of a daemon's end has come outside the transport. Needs a detector. @role data */
+void cn_detect_ended(struct cn_core *c, uint32_t nodeid, uint64_t incarnation);
+
 /** Publishes a snapshot of the detector; also to be called without one. @role data */
 void cn_detect_publish(struct cn_core *c);
 

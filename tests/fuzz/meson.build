@@ -17,6 +17,7 @@ fuzz_targets = {
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},
   'knet': {'deps': [dep_knet], 'mutations': 10000, 'runs': 2000},
   'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000, 'runs': 400000},
+  'notice': {'deps': [dep_watcher], 'mutations': 3000},
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
   'progress': {'deps': [dep_cpg_wire, dep_replica_report], 'mutations': 50000},
   'service_frames': {'deps': [dep_service], 'mutations': 20000, 'runs': 5000},

@@ -388,9 +388,12 @@ def encrypted(g, build, data):
     for i in NODES:
         r.client(i)
     time.sleep(4)
+    timeouts = [r.timeouts(i) for i in (1, 3)]
     r.fault()
     r.daemons[2].signal(signal.SIGKILL)
     r.wait(2, (1, 3))
+    if [r.timeouts(i) for i in (1, 3)] != timeouts:
+        raise Failed("the watcher has not reported the end of node 2:\n" + r.story(1))
     r.start(2)
     r.form()
     r.client(2)

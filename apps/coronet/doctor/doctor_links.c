@@ -36,6 +36,20 @@ static void check_link(struct cn_doctor *x, unsigned link, const struct cn_conf_
 	}
 }
 
+static void check_watch_address(struct cn_doctor *x, const struct cn_conf_addr *addr)
+{
+	const struct cn_conf_interface at = cn_conf_interface_of(&addr->sa);
+
+	if (at.state == CN_INTERFACE_UP) {
+		cn_doctor_say(x, true, "watch_addr: %s is on %s", addr->text, at.name);
+	} else if (at.state != CN_INTERFACE_UNKNOWN) {
+		cn_doctor_say(x, false,
+			"watch_addr: %s is on no working interface of this host, so a dead daemon "
+			"costs the whole timeout: bring it up, or correct the address",
+			addr->text);
+	}
+}
+
 uint32_t cn_doctor_links(const struct cn_conf *c, FILE *out)
 {
 	struct cn_doctor x = {.out = out};
@@ -47,6 +61,9 @@ uint32_t cn_doctor_links(const struct cn_conf *c, FILE *out)
 		if (addr->sa.sa.sa_family != AF_UNSPEC) {
 			check_link(&x, link, addr);
 		}
+	}
+	if (c->nodes[c->local].watch.text != NULL) {
+		check_watch_address(&x, &c->nodes[c->local].watch);
 	}
 	return x.n_fix;
 }

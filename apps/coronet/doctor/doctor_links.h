@@ -11,7 +11,7 @@
 
 /**
  * Prints a line for each link: whether a working interface has this node's address. DPDK brings its
- * own addresses, so nothing is printed for it.
+ * own addresses, so nothing is printed for it. The same for a watch_addr.
  *
  * @return number of lines that say FIX
  * @role any

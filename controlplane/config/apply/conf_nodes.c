@@ -4,6 +4,7 @@
  */
 #include "controlplane/config/apply/conf_nodes.h"
 
+#include "controlplane/config/apply/conf_watch.h"
 #include "controlplane/config/parse/conf_text.h"
 #include "rings/base/key_name.h"
 #include "rings/base/limits.h"
@@ -197,6 +198,7 @@ int cn_conf_nodes_apply(struct cn_conf_job *j)
 		}
 	}
 	check_unique(j);
+	cn_conf_watch_apply(j);
 	return 0;
 }
 

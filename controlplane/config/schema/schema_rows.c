@@ -361,6 +361,13 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"host's name."},
 	{"nodelist.node.#.quorum_votes", U32, RELOAD, NODE(quorum_votes), .deflt = "1",
 		.help = "Votes of the node."},
+	{"nodelist.node.#.watch_addr", STR, RELOAD, NODE(watch.text),
+		.deflt_doc = "none; with `rdma` the node's `ring0_addr`",
+		.help = "Coronet's own. An IP address that the host's kernel has, and no link of "
+			"the ring. Nodes that have one [report a daemon's "
+			"end](daemon.md#watch-addresses) to each other there, which a dedicated "
+			"DPDK "
+			"card cannot."},
 	/* Quorum. */
 	{"quorum.provider", STR, RESTART, .deflt_doc = "none: always quorate",
 		FLAGS(BARE | CN_SCHEMA_ANYCASE),

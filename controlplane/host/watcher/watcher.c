@@ -6,6 +6,7 @@
  */
 #include "controlplane/host/watcher/watcher.h"
 
+#include "controlplane/config/apply/conf_watch.h"
 #include "controlplane/host/watcher/watcher_proto.h"
 #include "controlplane/log/log.h"
 #include "rings/base/descriptor.h"
@@ -100,6 +101,7 @@ static void fill_notice(
 		.epoch = w->conf.keys->epoch};
 	uint8_t message[CN_ENDED_LEN];
 
+	m->watch_notice_len = cn_notice_wire_seal(from.key, &ended, m->watch_notice);
 	cn_ended_encode(&ended, message);
 	if (cn_conf_is_knet(conf)) {
 		m->notice_len = cn_knet_notice_seal(&from, message, sizeof message, m->notice);
@@ -124,6 +126,25 @@ static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watch
 	}
 }
 
+static void fill_watch_link(const struct cn_conf *conf, struct cn_watcher_msg *m)
+{
+	union cn_conf_sockaddr *local = &m->local[CN_WATCHER_WATCH_LINK];
+
+	*local = cn_conf_watch_addr(conf, &conf->nodes[conf->local]);
+	if (local->sa.sa_family == AF_UNSPEC) {
+		return;
+	}
+	cn_conf_addr_set_port(local, 0);
+	for (size_t i = 0; i < conf->n_nodes; i++) {
+		const union cn_conf_sockaddr peer = cn_conf_watch_addr(conf, &conf->nodes[i]);
+
+		if (i != conf->local && peer.sa.sa_family == local->sa.sa_family) {
+			m->peers[m->n_peers++] = (struct cn_watcher_peer){
+				.link = CN_WATCHER_WATCH_LINK, .addr = peer};
+		}
+	}
+}
+
 void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 {
 	struct cn_watcher_msg *m;
@@ -135,7 +156,8 @@ void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 	memset(m, 0, offsetof(struct cn_watcher_msg, peers));
 	m->dscp = conf->totem.ip_dscp;
 	fill_notice(w, conf, m);
-	for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+	fill_watch_link(conf, m);
+	for (uint32_t link = 0; link < CN_CONF_LINKS && w->conf.uses_links; link++) {
 		if (link == 0 || conf->link[link].has_addresses) {
 			fill_link(conf, link, m);
 		}

@@ -18,6 +18,7 @@ struct cn_watcher_page; /* watcher_proto.h */
 struct cn_watcher_conf {
 	const char *program;  /**< NULL: coronet-watch in the directory of this executable */
 	uint64_t incarnation; /**< the failure detector's */
+	bool uses_links;      /**< the kernel can send to the ring's own addresses */
 	const struct cn_rekey *keys;
 	int epfd; /**< reports `tag` when cn_watcher_lost() is due */
 	uint32_t tag;

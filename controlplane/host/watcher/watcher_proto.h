@@ -7,6 +7,7 @@
 #define CN_WATCHER_PROTO_H
 
 #include "controlplane/config/conf.h"
+#include "controlplane/host/watcher/notice_wire.h"
 #include "dataplane/detector/heartbeat/heartbeat.h"
 #include "dataplane/transport/knet/notice.h"
 
@@ -16,20 +17,26 @@
 /** The program's name. It lies in the daemon's directory. */
 #define CN_WATCHER_NAME "coronet-watch"
 
+/** The watch addresses are one more link here, with a datagram of its own. */
+#define CN_WATCHER_WATCH_LINK CN_CONF_LINKS
+#define CN_WATCHER_LINKS      (CN_CONF_LINKS + 1)
+
 /** What to send, and where. */
 struct cn_watcher_msg {
 	uint8_t dscp;
 	uint32_t notice_len;
-	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< the datagram to be sent */
+	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< for the ring's links */
+	uint32_t watch_notice_len;
+	uint8_t watch_notice[CN_NOTICE_WIRE_MAX];
 	/** The node's address on each link, with port 0; AF_UNSPEC: the link is not used. */
-	union cn_conf_sockaddr local[CN_CONF_LINKS];
+	union cn_conf_sockaddr local[CN_WATCHER_LINKS];
 	/** The interface that a link-local one names; its index may change. Empty: none. */
-	char zone[CN_CONF_LINKS][IF_NAMESIZE];
+	char zone[CN_WATCHER_LINKS][IF_NAMESIZE];
 	uint32_t n_peers;
 	struct cn_watcher_peer {
 		uint32_t link;
 		union cn_conf_sockaddr addr; /**< with its port */
-	} peers[CN_NODES_MAX * CN_CONF_LINKS];
+	} peers[CN_NODES_MAX * CN_WATCHER_LINKS];
 };
 
 struct cn_watcher_page {

@@ -49,7 +49,7 @@ _coronet() {
 	--ca | --cert | --config | --key | --private-key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
 	--after | --from | --group | --id | --since | --timeout) return ;;
-	-n | --count | --device | --interval | --listen | --name | --poll-core) return ;;
+	-n | --count | --device | --interval | --listen | --mtu | --name | --poll-core) return ;;
 	esac
 	case $command in
 	conf | config) options='-n' verbs='check diff doc print show' ;;
@@ -58,8 +58,8 @@ _coronet() {
 	doctor) options='-n' ;;
 	dpdk) verbs='ports stats' ;;
 	groups) options='--json' ;;
-	init) options='--config --device --force --key --name --no-encryption --poll-core --profile
-		--transport' ;;
+	init) options='--config --device --force --key --mtu --name --no-encryption --poll-core
+		--profile --transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--after --assume-synced --ca --cert --cleartext --follow --from --group

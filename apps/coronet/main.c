@@ -48,6 +48,7 @@ static const struct command {
 		"  --profile NAME    default, or latency: a token of 100 ms, busy-polling, "
 		"AES-GCM\n"
 		"  --poll-core CPU   for latency: a CPU that the poll thread has to itself\n"
+		"  --mtu BYTES       the MTU of all ports and switches, for jumbo frames\n"
 		"  --no-encryption   send in the clear, as udpu and udp always do\n"
 		"  --config FILE     where to write the configuration (" CN_CONF_FILE ")\n"
 		"  --key FILE        where to write the key (authkey beside the configuration)\n"

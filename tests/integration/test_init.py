@@ -23,6 +23,9 @@ REFUSED = [
     (["--poll-core", "1", "a=10.0.0.1"], 1, "only for --profile latency"),
     (["--profile", "latency", "--poll-core", "1\n}", "a=10.0.0.1"], 1, "a CPU's number"),
     (["--profile", "latency", "--poll-core", "4096", "a=10.0.0.1"], 1, "0 to 4095"),
+    (["--mtu", "9k", "a=10.0.0.1"], 1, "1280 to 65535"),
+    (["--mtu", "9001", "--transport", "dpdk", "--device", "eth0", "10.0.0.1"], 1, "1280 to 9000"),
+    (["--mtu", "9000", "--transport", "rdma", "10.0.0.1"], 1, "not for transport rdma"),
     (["--name", "a\n}", "a=10.0.0.1"], 1, "cluster name .* only letters"),
     (["--name", "", "a=10.0.0.1"], 1, "cluster name .* 1 to 253"),
     (["a b=10.0.0.1"], 1, 'node name "a b"'),
@@ -87,6 +90,24 @@ def latency(args):
     expect("idle: spin\n\tpoll_core: 0\n" in text and "crypto" not in text, text)
 
 
+def frames(args):
+    """The doctor's advice for a network with jumbo frames is what --mtu writes."""
+    def advice(*argv):
+        c.set_conf(1, Folder(args).written(*argv, *ONE_LINK)[0])
+        said = c.run(1, [f"{args.build}/apps/coronet/coronet", "doctor", "-n", "1",
+                         c.nodes[1].conf], check=False).stdout
+        return "".join(re.findall(r"(?m)^.* frames: .*", said))
+
+    expect("netmtu: 8952" in Folder(args).written("--mtu", "9000", "fd00::1")[0], "IPv6")
+    with netns.Cluster({1: netns.Coronet.of_build(args.build)}) as c:
+        expect(not advice(), advice)
+        c.nodes[1].ip(*"link set eth0 mtu 9000".split())
+        expect(re.match("ok .* of 1500, .* takes 9000.*`totem.netmtu: 8972`", advice()), advice)
+        expect(not advice("--mtu", "9000"), "there is advice for the longest frames")
+        c.nodes[1].ip(*"route add 10.77.0.3 dev eth0 mtu 1500".split())
+        expect(not advice(), "one path is narrow")
+
+
 def overwriting(args):
     folder = Folder(args)
     folder.written(*ONE_LINK)
@@ -119,5 +140,5 @@ def refusals(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [("knet", knet), ("udpu and udp", udp),
-                                           ("latency", latency), ("overwriting", overwriting),
-                                           ("refusals", refusals)])
+                                           ("latency", latency), ("frames", frames),
+                                           ("overwriting", overwriting), ("refusals", refusals)])

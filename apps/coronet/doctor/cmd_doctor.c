@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_links.h"
 #include "apps/coronet/doctor/doctor_patience.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
@@ -164,6 +165,7 @@ static int run(const char *path, uint32_t nodeid)
 
 		addresses_ok &= cn_doctor_links(&l.conf, stdout) == 0;
 		addresses_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
+		addresses_ok &= cn_doctor_frames(&l.conf, stdout) == 0;
 		cn_doctor_patience(&l.conf, stdout);
 		status = examine(&l.conf) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {

@@ -76,7 +76,8 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 		{"device", required_argument, NULL, 'd'}, {"no-encryption", no_argument, NULL, 'e'},
 		{"config", required_argument, NULL, 'c'}, {"key", required_argument, NULL, 'k'},
 		{"force", no_argument, NULL, 'f'}, {"profile", required_argument, NULL, 'p'},
-		{"poll-core", required_argument, NULL, 'P'}, {0}};
+		{"poll-core", required_argument, NULL, 'P'}, {"mtu", required_argument, NULL, 'm'},
+		{0}};
 	struct cn_init_conf *c = &in->conf;
 	const char *transport = "knet";
 	const char *profile = "default";
@@ -104,6 +105,9 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 			break;
 		case 'P':
 			c->poll_core = optarg;
+			break;
+		case 'm':
+			c->mtu = optarg;
 			break;
 		case 'e':
 			c->wants_encryption = false;
@@ -278,6 +282,11 @@ static void print_summary(const struct cn_init_conf *c)
 		puts("The key is unused: any host that reaches the nodes can forge their "
 		     "messages.");
 	}
+	if (cn_init_conf_uses_gcm(c)) {
+		puts("Data is encrypted with AES-GCM. Where hosts are restored from memory "
+		     "snapshots,\n"
+		     "remove `crypto_gcm`.");
+	}
 	if (c->profile == CN_INIT_LATENCY) {
 		puts("A host that is silent or stalls for 100 ms is left out of the ring; `coronet "
 		     "doctor`\nlooks for what could stall it.");
@@ -294,13 +303,17 @@ static void print_network_step(const struct cn_init_conf *c)
 	if (cn_init_conf_takes_card(c)) {
 		puts("  - On each node, correct `device` if its card is another, and add\n"
 		     "    `address: ADDRESS/BITS` to the port unless the network is a /24 or /64.\n"
-		     "    Its host name must be its name in the node list.");
+		     "    Its host name must be its name in the node list.\n"
+		     "  - Give each node a `watch_addr` that its kernel has, so that the others\n"
+		     "    learn at once if its daemon dies.");
 	} else if (cn_init_conf_uses(c, "dpdk")) {
 		puts("  - On each node, correct `device` if another interface has its address. "
 		     "The\n"
 		     "    host keeps the interface, but its firewall does not see the ring.");
 	} else if (cn_init_conf_uses(c, "rdma")) {
-		puts("  - Make sure that each node's address is that of its RDMA port.");
+		printf("  - Make sure that each node's address is that of its RDMA port, and open\n"
+		       "    UDP port %u there for the report of a daemon's end.\n",
+			FIRST_PORT);
 	} else if (n_links > 1) {
 		printf("  - Open UDP ports %u to %u between the nodes.\n", FIRST_PORT,
 			FIRST_PORT + n_links - 1);

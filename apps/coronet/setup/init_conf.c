@@ -22,6 +22,13 @@
 #define WORD_MAX 253u
 /** The highest value of totem.poll_core. */
 #define CPU_MAX 4095u
+/** The range of dpdk.port.mtu, and the longest IP packet [bytes]. */
+#define MTU_MIN      1280u
+#define MTU_MAX_DPDK 9000u
+#define MTU_MAX      65535u
+/** The IP and UDP headers [bytes]. */
+#define HEADERS_IPV4 28u
+#define HEADERS_IPV6 48u
 
 static const struct cn_init_transport transports[] = {
 	{"knet", CN_CONF_LINKS, true},
@@ -70,6 +77,12 @@ bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
 bool cn_init_conf_encrypts(const struct cn_init_conf *c)
 {
 	return c->wants_encryption && c->transport->can_encrypt;
+}
+
+bool cn_init_conf_uses_gcm(const struct cn_init_conf *c)
+{
+	return cn_init_conf_encrypts(c) &&
+	       (c->profile == CN_INIT_LATENCY || cn_init_conf_takes_card(c));
 }
 
 static bool check_word(const char *what, const char *word, const char *allowed)
@@ -207,6 +220,27 @@ static bool check_devices(const struct cn_init_conf *c)
 	return true;
 }
 
+static bool is_number(const char *text, unsigned long min, unsigned long max)
+{
+	const unsigned long value = strtoul(text, NULL, 10);
+
+	return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0' && value >= min &&
+	       value <= max;
+}
+
+static bool check_mtu(const struct cn_init_conf *c)
+{
+	const unsigned max = cn_init_conf_uses(c, "dpdk") ? MTU_MAX_DPDK : MTU_MAX;
+
+	if (c->mtu != NULL && cn_init_conf_uses(c, "rdma")) {
+		return cn_init_conf_refuse(
+			"--mtu is not for transport rdma, which follows its ports");
+	}
+	return c->mtu == NULL || is_number(c->mtu, MTU_MIN, max) ||
+	       cn_init_conf_refuse("--mtu \"%s\": give the network's MTU in bytes, %u to %u",
+		       c->mtu, MTU_MIN, max);
+}
+
 static bool check_poll_core(const struct cn_init_conf *c)
 {
 	const char *cpu = c->poll_core;
@@ -214,8 +248,7 @@ static bool check_poll_core(const struct cn_init_conf *c)
 	if (cpu == NULL) {
 		return true;
 	}
-	if (cpu[0] == '\0' || cpu[strspn(cpu, "0123456789")] != '\0' ||
-		strtoul(cpu, NULL, 10) > CPU_MAX) {
+	if (!is_number(cpu, 0, CPU_MAX)) {
 		return cn_init_conf_refuse(
 			"--poll-core \"%s\": give a CPU's number, 0 to %u", cpu, CPU_MAX);
 	}
@@ -234,7 +267,7 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 			c->key_file);
 	}
 	return check_word("cluster name", c->cluster_name, NAME_CHARS) && check_links(c) &&
-	       check_devices(c) && check_poll_core(c);
+	       check_devices(c) && check_mtu(c) && check_poll_core(c);
 }
 
 static void print_latency(const struct cn_init_conf *c, FILE *out)
@@ -256,12 +289,29 @@ static void print_latency(const struct cn_init_conf *c, FILE *out)
 	}
 }
 
+/** A host name may stand for an IPv6 address. */
+static void print_netmtu(const struct cn_init_conf *c, FILE *out)
+{
+	unsigned headers = HEADERS_IPV4;
+
+	for (unsigned link = 0; link < c->node[0].n_links; link++) {
+		if (is_ipv6(c->node[0].address[link]) || is_host_name(c->node[0].address[link])) {
+			headers = HEADERS_IPV6;
+		}
+	}
+	fprintf(out, "\t# An MTU of %s, less the IP and UDP headers.\n\tnetmtu: %lu\n", c->mtu,
+		strtoul(c->mtu, NULL, 10) - headers);
+}
+
 static void print_totem(const struct cn_init_conf *c, FILE *out)
 {
 	fprintf(out, "totem {\n\tversion: 2\n\tcluster_name: %s\n\ttransport: %s\n",
 		c->cluster_name, c->transport->name);
 	if (cn_init_conf_uses(c, "udp") && is_ipv6(c->node[0].address[0])) {
 		fputs("\tip_version: ipv6\n", out);
+	}
+	if (c->mtu != NULL) {
+		print_netmtu(c, out);
 	}
 	if (cn_init_conf_encrypts(c)) {
 		fprintf(out, "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n\tkeyfile: %s\n",
@@ -274,7 +324,7 @@ static void print_totem(const struct cn_init_conf *c, FILE *out)
 		print_latency(c, out);
 	}
 	fputs("}\n", out);
-	if (c->profile == CN_INIT_LATENCY && cn_init_conf_encrypts(c)) {
+	if (cn_init_conf_uses_gcm(c)) {
 		fputs("\ncoronet {\n\t# AES-GCM: turn it off where hosts are restored from memory "
 		      "snapshots.\n"
 		      "\tcrypto_gcm: yes\n}\n",
@@ -288,8 +338,12 @@ static void print_dpdk(const struct cn_init_conf *c, FILE *out)
 	for (unsigned i = 0; i < c->n_devices; i++) {
 		bool shares_cpu = i != 0 && c->poll_core != NULL; /* that CPU is the first port's */
 
-		fprintf(out, "\tport {\n\t\tlinknumber: %u\n\t\tdevice: %s\n%s\t}\n", i,
-			c->device[i], shares_cpu ? "\t\tidle: block\n" : "");
+		fprintf(out, "\tport {\n\t\tlinknumber: %u\n\t\tdevice: %s\n%s", i, c->device[i],
+			shares_cpu ? "\t\tidle: block\n" : "");
+		if (c->mtu != NULL) {
+			fprintf(out, "\t\tmtu: %lu\n", strtoul(c->mtu, NULL, 10));
+		}
+		fputs("\t}\n", out);
 	}
 	fputs("}\n", out);
 }

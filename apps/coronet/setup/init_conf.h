@@ -38,6 +38,7 @@ struct cn_init_conf {
 	const struct cn_init_transport *transport;
 	enum cn_init_profile profile;
 	const char *poll_core; /**< a CPU's number; NULL: the poll thread is not pinned */
+	const char *mtu;       /**< of the network [bytes]; NULL: frames are made for 1500 */
 	bool wants_encryption;
 	const char *key_file; /**< an absolute path */
 	const char *device[CN_CONF_PORTS];
@@ -72,6 +73,9 @@ bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport);
 
 /** @return whether the configuration turns encryption on @role any */
 bool cn_init_conf_encrypts(const struct cn_init_conf *c);
+
+/** @return whether the configuration turns AES-GCM on @role any */
+bool cn_init_conf_uses_gcm(const struct cn_init_conf *c);
 
 /** Prints a checked configuration as the text of a corosync.conf. @role any */
 void cn_init_conf_print(const struct cn_init_conf *c, FILE *out);

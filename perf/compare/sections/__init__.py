@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import (aeron, bulk, bypass, clients, corosync, examples, failover, instructions,
-                      large, leader, locks, majority, overload, pacing, replicas, service, xdp)
+from sections import (aeron, bulk, bulk_replica, bypass, clients, corosync, examples, failover,
+                      instructions, large, leader, locks, majority, overload, pacing, replicas,
+                      service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -16,4 +17,4 @@ SECTIONS = {section.name: section for section in (
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
     replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,
-    examples.DISK)}
+    examples.DISK, bulk_replica.SECTION)}

@@ -6,6 +6,7 @@
  *
  * FILE then holds two 64-bit numbers, copied and hashed, and is current while the program runs:
  * `od -An -tu8 FILE`. A process that inherits the variables adds to the same file.
+ * A replica calls xxHash's library only without AVX2, so add GLIBC_TUNABLES=glibc.cpu.hwcaps=-AVX2.
  * compare/byte_counts.py does all this for a section.
  *
  * Copies that are no calls are not seen: those that the compiler expands, DPDK's rte_memcpy(), a
@@ -66,13 +67,9 @@ __attribute__((constructor)) static void map_file(void)
 	COUNTED(copied, void *, __##name##_chk,                                                \
 		(void *to, const void *from, size_t len, size_t cap), to, from, len, cap)
 
-#define HASH(suffix)                                                                              \
-	COUNTED(hashed, uint64_t, XXH3_64bits##suffix, (const void *data, size_t len), data, len) \
-	COUNTED(hashed, uint64_t, XXH3_64bits_withSeed##suffix,                                   \
-		(const void *data, size_t len, uint64_t seed), data, len, seed)
-
 COPY(memcpy)
 COPY(memmove)
 COPY(mempcpy)
-HASH()
-HASH(_dispatch)
+COUNTED(hashed, uint64_t, XXH3_64bits, (const void *data, size_t len), data, len)
+COUNTED(hashed, uint64_t, XXH3_64bits_withSeed, (const void *data, size_t len, uint64_t seed), data,
+	len, seed)

@@ -25,7 +25,7 @@ class ByteCounts:
     def __init__(self, run: Run) -> None:
         self.file = Path(tempfile.mkdtemp(dir=isolate.directory()), "counts")
         self.command = ["env", f"LD_PRELOAD={run.program('perf/libbyte-counts.so')}",
-                        f"BYTE_COUNTS={self.file}"]
+                        f"BYTE_COUNTS={self.file}", "GLIBC_TUNABLES=glibc.cpu.hwcaps=-AVX2"]
         self.before = (0, 0)
 
     def _read(self) -> tuple[int, int]:

@@ -8,8 +8,7 @@
 
 static uint64_t chain_of(const struct cn_entry *entry, uint64_t previous)
 {
-	return XXH3_64bits_withSeed(
-		&entry->epoch, sizeof *entry - sizeof entry->chain + entry->len, previous);
+	return cn_xxh3(&entry->epoch, sizeof *entry - sizeof entry->chain + entry->len, previous);
 }
 
 void cn_entry_seal(struct cn_entry *entry, uint64_t previous)

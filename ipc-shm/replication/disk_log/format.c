@@ -112,7 +112,7 @@ uint64_t cn_format_file_key(uint64_t salt, uint64_t number)
 /* The key is added, since XXH3 with a seed derives a new secret for every long input. */
 static uint64_t sector_checksum(const struct cn_sector *sector, uint64_t key)
 {
-	return XXH3_64bits(&sector->position, sizeof *sector - sizeof sector->checksum) + key;
+	return cn_xxh3(&sector->position, sizeof *sector - sizeof sector->checksum, 0) + key;
 }
 
 void cn_format_batch(
@@ -173,5 +173,5 @@ enum cn_sector_check cn_format_check_sector(
 
 uint64_t cn_format_chunk_checksum(const void *data, size_t len, uint64_t key)
 {
-	return XXH3_64bits(data, len) + key;
+	return cn_xxh3(data, len, 0) + key;
 }

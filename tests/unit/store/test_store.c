@@ -359,6 +359,22 @@ static void append(uint32_t len)
 		CN_STORE_OK);
 }
 
+/** On x86 the store has a variant of its own, and files must not depend on which one ran. */
+static void checksums_are_those_of_the_library(void **state)
+{
+	static uint64_t buf[1024];
+	struct cn_entry *entry = (void *)buf;
+
+	(void)state;
+	for (uint32_t len = 0; len <= sizeof buf - sizeof *entry; len++) {
+		buf[len / 8] += 0x9e3779b97f4a7c15u * len;
+		entry->len = len;
+		cn_entry_seal(entry, len % 3);
+		assert_int_equal(entry->chain, XXH3_64bits_withSeed(buf + 1, 56 + len, len % 3));
+		assert_int_equal(cn_format_chunk_checksum(buf, len, 0), XXH3_64bits(buf, len));
+	}
+}
+
 /** The next entry of the log, with 8 bytes. */
 struct next_entry {
 	struct cn_entry head;
@@ -632,6 +648,7 @@ int main(int argc, char **argv)
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
 		TEST(one_rule_decides_each_start),
 		TEST(small_appends_pace_the_zeros_of_the_next_segment),
+		TEST(checksums_are_those_of_the_library),
 		TEST(a_chained_append_must_name_the_last_entry),
 		TEST(a_batch_that_was_formatted_ahead_is_used_if_it_fits),
 		TEST(long_appends_need_no_zeros),

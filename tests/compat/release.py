@@ -29,6 +29,8 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
             "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a",
             "0.4.0": "0c802306a00c4f5e19a7233e953b765192b6515b"}
 NEWEST = list(RELEASES)[-1]
+# With the releases that only single parts of the long forms run.
+COMMITS = {**RELEASES, "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9"}
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 # These take a quarter of a build. Only --full runs them in releases before the newest.
@@ -165,7 +167,7 @@ def _install(build, destdir):
 
 
 def _build_release(version, home, options):
-    commit = RELEASES[version]
+    commit = COMMITS[version]
     if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit],
                                                  capture_output=True, check=False).returncode:
         raise vsrun.NotRun(f"release {version} (commit {commit[:7]}) is not in the git history of "

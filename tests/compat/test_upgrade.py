@@ -23,6 +23,7 @@ import disks
 import many_nodes
 import netns
 import vsrun
+from checks import expect
 
 # Messages that each client must get from each node in every mix of versions.
 MESSAGES = 30
@@ -30,6 +31,11 @@ MESSAGES = 30
 KILLED = 2
 # A release ignores this, and today's nodes use it among themselves.
 GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
+# Keys of the totem section besides aes256 and sha256, and further sections.
+CIPHERS = {"clear": ({"crypto_cipher": "none", "crypto_hash": "none"}, ""),
+           "sha512": ({"crypto_cipher": "none", "crypto_hash": "sha512"}, ""),
+           "aes128, sha1": ({"crypto_cipher": "aes128", "crypto_hash": "sha1"}, ""),
+           "aes256, sha256": ({}, ""), "AES-GCM": ({}, GCM)}
 FIREWALL = "nft 'table inet closed { chain c { type filter hook input priority 0; drop; }; }'"
 # A veth has only queue 0.
 NO_SOCKET = "net_af_xdp0,iface=eth0,start_queue=1"
@@ -159,6 +165,34 @@ def af_xdp(args, is_tunnel):
         return run.verdict(least=4 * MESSAGES)
 
 
+def long_messages(args, cls, keys, extra):
+    """Messages of up to 200 KB pass among today's node, the release's and Corosync. Then Corosync
+    leaves, since beside it a joining node may miss one, and the other two swap their versions."""
+    cls.of_build(args.build)  # NotRun without root
+    load = ("--rate", 20, "--max", 200_000)
+    kinds = {1: args.new.kind(cls=cls), 2: args.old.kind(cls=cls), 3: netns.Corosync()}
+    with vsrun.Run(args.build, 3, {"token": 10000, **keys}, seed=args.seed, kind=kinds, extra=extra,
+                   transport=netns.Knet(crypto="openssl")) as run:
+        run.up()
+        for nodeid in run.nodes:
+            run.client(nodeid, *load)
+        run.joined()
+        wait_for_traffic(run)
+        figures = run.figures(1)
+        expect(bool(figures["knet.rx_gcm"]) == bool(extra) and not figures["knet.rx_drop_auth"],
+               {name: n for name, n in figures.items() if name.startswith("knet.rx")})
+        run.fault()
+        run.cluster.stop(run.nodes.pop())
+        run.wait()
+        for nodeid, tree in ((2, args.new), (1, args.old)):
+            replace(run, nodeid, tree)
+            run.client(nodeid, *load)
+            run.joined()
+            wait_for_traffic(run)
+        run.finish()
+        return run.verdict(least=3 * MESSAGES)
+
+
 def safe_flood(args):
     """Today's node packs SAFE messages together, and the release's delivers each as SAFE."""
     count = 20_000
@@ -242,6 +276,10 @@ def main():
         ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
         ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
         *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
+        *[(f"0.5.0: {cls.name}, {name}",
+           lambda a, c=cls, k=keys: long_messages(release.beside(a, "0.5.0"), c, *k))
+          for cls in (netns.Coronet, netns.CoronetDpdk, netns.CoronetXdp)
+          for name, keys in CIPHERS.items()] * args.full,
         ("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])

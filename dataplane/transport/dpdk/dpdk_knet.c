@@ -197,8 +197,11 @@ int cn_dpdk_knet_links_set(struct cn_transport *t, const struct cn_links_conf *c
 
 int cn_dpdk_knet_open(struct cn_transport *t, const struct cn_transport_conf *conf)
 {
-	struct cn_knet_driver driver = {
-		.send = send_all, .env = t, .stats = &t->stats, .sends_frames = true};
+	struct cn_knet_driver driver = {.send = send_all,
+		.env = t,
+		.stats = &t->stats,
+		.headroom = CN_NETWIRE_HDR_MAX,
+		.sends_frames = true};
 
 	t->knet = calloc(1, sizeof *t->knet);
 	if (t->knet == NULL) {

@@ -10,10 +10,12 @@
 
 #include <cmocka.h>
 
+#include "dataplane/transport/crypto/gcm_shared.h"
 #include "dataplane/transport/crypto/keyring.h"
 #include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/knet/endpoint.h"
+#include "dataplane/transport/knet/wire.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/clock.h"
 #include "tests/unit/dpdk/card_fixture.h"
@@ -160,6 +162,7 @@ static int set_up(void **state)
 	x->conf.links = &links;
 	x->conf.keyring = &keys[0];
 	memset(&peer, 0, sizeof peer);
+	memset(keys, 0, sizeof keys);
 	for (uint32_t i = 0; i < 2; i++) {
 		assert_int_equal(cn_crypto_key_alloc(CN_CIPHER_AES256, CN_HASH_SHA256, key,
 					 sizeof key, &keys[i].send),
@@ -291,6 +294,35 @@ static void send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty(v
 	cn_pool_put(x->pool, taken);
 }
 
+static void send__aes_gcm__reads_the_pools_frame_in_place_and_leaves_it_whole(void **state)
+{
+	static struct cn_gcm_shared shared[2];
+	struct cn_frame *f;
+
+	(void)state;
+	for (uint32_t i = 0; i < 2; i++) {
+		shared[i] = (struct cn_gcm_shared){.wanted = true};
+		keys[i].shared = &shared[i];
+	}
+	open_nodes(CN_FAMILY_IPV4, 1500);
+	f = cn_pool_alloc(x->pool, 1000, CN_POOL_NORMAL);
+	cn_frame_fill(f, 0, message, 1000);
+	f->data[1000 + CN_KNET_TRAILER - 1] = 0;
+	/* Until the nodes have agreed, CBC copies the frame. Then a trailer's counter follows it.
+	 */
+	for (time_t end = fixture_deadline(); f->data[1000 + CN_KNET_TRAILER - 1] == 0;) {
+		const struct cn_tx twice[] = {
+			{.frame = f, .to = CN_TO_ALL}, {.frame = f, .to = CN_TO_ALL}};
+
+		n_got[1] = 0;
+		assert_int_equal(cn_dpdk_ops->tx(x->t, twice, 2), 2);
+		do {
+			turn(end);
+		} while (n_got[1] < 2);
+	}
+	check_message(0, x->pool, f);
+}
+
 static void receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs(void **state)
 {
 	struct cn_frame *f[40];
@@ -353,6 +385,7 @@ int main(void)
 		CASE(exchange__packets_longer_than_an_mbuf__are_joined),
 		CASE(receive__in_the_clear_or_from_a_stranger__is_dropped),
 		CASE(send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty),
+		CASE(send__aes_gcm__reads_the_pools_frame_in_place_and_leaves_it_whole),
 		CASE(receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs),
 		CASE(device__is_reset__messages_pass_again),
 		CASE(links_set__other_links_than_the_ports__is_refused),

@@ -211,8 +211,15 @@ int cn_dpdk_knet_open(struct cn_transport *t, const struct cn_transport_conf *co
 		t->port[i].knet = true;
 	}
 	driver.decompress = t->knet->decompress = cn_decompress_open();
-	return driver.decompress != NULL ? cn_knet_open(conf, &driver, &t->knet->endpoint)
-					 : -ENOMEM;
+	int rc = driver.decompress != NULL ? cn_knet_open(conf, &driver, &t->knet->endpoint)
+					   : -ENOMEM;
+
+	/* The first caps bound all later frames, so they count a port whose link is not up yet. */
+	for (uint32_t i = 0; rc == 0 && i < t->dpdk.n_ports; i++) {
+		t->knet->mtu[i] = t->port[i].tx_mtu;
+		cn_knet_interface(t->knet->endpoint, i, t->knet->mtu[i]);
+	}
+	return rc;
 }
 
 void cn_dpdk_knet_close(struct cn_dpdk_knet *k)

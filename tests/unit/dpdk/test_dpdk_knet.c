@@ -241,6 +241,17 @@ static void exchange__packets_longer_than_an_mbuf__are_joined(void **state)
 	exchange_all(CN_FAMILY_IPV4, 9000);
 }
 
+/** The daemon makes no frame longer than these caps say, however long it runs. */
+static void caps__jumbo_frames__are_long_before_the_first_poll(void **state)
+{
+	(void)state;
+	x->dpdk.port[0].mtu = 9000;
+	x->conf.netmtu = 9000;
+	links.link[0].local = segment_self(x->family, 0).local;
+	fixture_open(x);
+	assert_in_range(x->caps.mcast_max, 8800, 9000);
+}
+
 static void receive__in_the_clear_or_from_a_stranger__is_dropped(void **state)
 {
 	struct cn_transport_stats stats = {0};
@@ -383,6 +394,7 @@ int main(void)
 		CASE(exchange__ipv4__short_and_fragmented),
 		CASE(exchange__ipv6__short_and_fragmented),
 		CASE(exchange__packets_longer_than_an_mbuf__are_joined),
+		CASE(caps__jumbo_frames__are_long_before_the_first_poll),
 		CASE(receive__in_the_clear_or_from_a_stranger__is_dropped),
 		CASE(send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty),
 		CASE(send__aes_gcm__reads_the_pools_frame_in_place_and_leaves_it_whole),

@@ -15,7 +15,9 @@ uint32_t cn_core_direct_max(const struct cn_core *c)
 	uint32_t packet = c->mcast_max;
 
 	c->conf.transport_ops->caps(c->conf.transport, &caps);
-	if (!caps.fragments) {
+	if (caps.direct_max != 0 && c->path_mtu == UINT32_MAX) {
+		packet = caps.direct_max;
+	} else if (!caps.fragments) {
 		/* No recovery wraps a datagram, and totem.netmtu may count on IP fragments. */
 		packet = CN_MIN(packet + CN_FRAME_ENCAPSULATION,
 			CN_MAX(caps.link_mtu, CN_FRAME_MCAST_MIN + IP_HEADERS_MAX) -

@@ -46,7 +46,7 @@ struct cn_core_bursts {
 	} full[CN_NODES_MAX];
 };
 
-/** @return the longest body that every path carries in one packet now [bytes]. @role data */
+/** @return the longest body that every path carries as one message now [bytes]. @role data */
 uint32_t cn_core_direct_max(const struct cn_core *c);
 
 /** @return false: a burst is held, and clients are to keep their datagrams. @role data */

@@ -61,7 +61,7 @@ struct cn_transport_conf {
 	struct cn_keyring *keyring;        /**< lent to role data; NULL: in the clear */
 };
 
-/** What an open transport can do. Constant while it is open, but for link_mtu and mcast_max. */
+/** What an open transport can do. Constant while it is open, but for the lengths. */
 struct cn_transport_caps {
 	uint32_t link_mtu;    /**< of the interface [bytes] */
 	uint32_t mcast_max;   /**< first-sent MCAST at most [bytes], from CN_FRAME_MCAST_MIN to
@@ -70,6 +70,7 @@ struct cn_transport_caps {
 	uint32_t window;      /**< largest window that its queues are made for [frames]; 0: any */
 	uint32_t burst_bytes; /**< a call of tx() costs little beside so many bytes; 0: it is costly
 			       */
+	uint32_t direct_max;  /**< tx_direct() carries chains this long [bytes]; 0: one packet */
 	uint32_t links;       /**< ways between two nodes; 0 and 1: one */
 	bool multicast;       /**< "to all" is one datagram on the wire */
 	bool falls_back;      /**< to unicast, for nodes that multicast does not reach */

@@ -22,7 +22,7 @@ struct cn_tx {
  * once knet has sealed it. */
 #define CN_BURST_BYTES 60000u
 
-/** Frames outside the order, each of one piece, and each for the same other nodes. */
+/** Frames outside the order, each for the same other nodes. See direct_max for chains. */
 struct cn_burst {
 	uint32_t n;
 	uint32_t n_to;

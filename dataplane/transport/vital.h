@@ -45,6 +45,12 @@ static inline bool cn_vital_is_outside_ring(const struct cn_frame *f)
 	       c == CN_CLASS_DIRECT;
 }
 
+/** @return true for a direct datagram. @role any */
+static inline bool cn_vital_is_direct(const struct cn_frame *f)
+{
+	return cn_packet_classify(f->data, f->len) == CN_CLASS_DIRECT;
+}
+
 /** @return true for a heartbeat, or the notice that a daemon has ended. @role any */
 static inline bool cn_vital_is_heartbeat(const struct cn_frame *f)
 {

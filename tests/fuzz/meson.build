@@ -31,7 +31,8 @@ fuzz_targets = {
 }
 
 if dep_verbs.found()
-  fuzz_targets += {'rdma': {'deps': [dep_rdma_bed], 'mutations': 10000, 'runs': 3000}}
+  fuzz_targets += {'rdma': {'deps': [dep_rdma_bed], 'mutations': 10000, 'runs': 3000},
+    'rdma_bulk': {'deps': [dep_rdma_bed], 'mutations': 500, 'runs': 300}}
 endif
 
 foreach name, target : fuzz_targets

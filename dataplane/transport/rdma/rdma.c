@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma.h"
 
 #include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
@@ -182,6 +183,7 @@ static void rdma_caps(const struct cn_transport *t, struct cn_transport_caps *re
 			     CN_FRAME_ENCAPSULATION,
 		.rx_capacity = p->rx_capacity,
 		.window = p->window,
+		.direct_max = t->all_bulk ? CN_RDMA_BUNDLE_DATAGRAM : 0,
 		.multicast = p->multicast,
 		.falls_back = true};
 }

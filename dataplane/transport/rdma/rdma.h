@@ -3,7 +3,7 @@
  * The RDMA transport's internals; for its own files only. rdma.c implements the interface,
  * rdma_mem.c owns the buffers, rdma_port.c opens the device, rdma_depth.c sizes its queues,
  * rdma_sq.c and rdma_rq.c post, rdma_tx.c and rdma_rx.c move frames, rdma_cm.c makes connections,
- * rdma_thread.c runs it.
+ * rdma_thread.c runs it. rdma_bulk.h describes the second connection, for direct datagrams.
  *
  * Threads. The poll thread (role data) posts and polls. All that can block or allocate
  * (connections, queue pairs, address handles, events of the device) belongs to the connection
@@ -86,13 +86,16 @@ struct cn_rdma_port {
 	struct ibv_comp_channel *bell;
 	struct ibv_cq *cq;
 	struct ibv_srq *srq;
-	struct ibv_qp *ud;    /**< NULL: iWARP */
-	uint32_t ud_qpn;      /**< its number; without one, a number that no queue pair has */
-	uint32_t window;      /**< conf.window, or as much as the device's queues hold [frames] */
-	uint32_t rx_capacity; /**< as in struct cn_transport_caps */
-	uint32_t srq_depth;   /**< of the shared receive queue, or else of the datagrams' own */
-	uint32_t rq_depth;    /**< of a connection's own receive queue; 0: shared */
-	uint32_t rq_buffers;  /**< for all of those together */
+	struct ibv_mr *bulk_mr;
+	struct ibv_srq *bulk_srq;
+	const char *bulk_lack; /**< why it offers no bulk connections, for the log; NULL: it does */
+	struct ibv_qp *ud;     /**< NULL: iWARP */
+	uint32_t ud_qpn;       /**< its number; without one, a number that no queue pair has */
+	uint32_t window;       /**< conf.window, or as much as the device's queues hold [frames] */
+	uint32_t rx_capacity;  /**< as in struct cn_transport_caps */
+	uint32_t srq_depth;    /**< of the shared receive queue, or else of the datagrams' own */
+	uint32_t rq_depth;     /**< of a connection's own receive queue; 0: shared */
+	uint32_t rq_buffers;   /**< for all of those together */
 	uint32_t sq_depth;
 	uint32_t ud_depth;
 	uint32_t cq_depth;
@@ -119,6 +122,7 @@ struct cn_rdma_face {
 	uint8_t number;
 	uint8_t kind; /**< as rdma.ethernet tells it */
 	bool thread_domain;
+	bool bulk;    /**< it offers bulk connections */
 	uint32_t mtu; /**< [bytes] */
 	uint32_t rq_depth;
 	union ibv_gid gid;
@@ -179,13 +183,14 @@ struct cn_transport {
 	bool halted;        /**< the one for datagrams is among them */
 	bool untold;        /**< a peer is to be told whether we hear it by multicast */
 	uint32_t datagram;  /**< longest that all connected peers take [bytes] */
+	bool all_bulk;      /**< the port and all known peers take bulk connections */
 	struct cn_rdma_sq ud;
 	struct ibv_ah *group;         /**< NULL: not joined */
 	struct ibv_ah *group_control; /**< for membership packets; NULL: they have no own class */
 	uint32_t group_qpn;
 	uint32_t group_qkey;
 	uint32_t n_dirty; /**< send queues with a batch */
-	struct cn_rdma_sq *dirty[CN_NODES_MAX + 1];
+	struct cn_rdma_sq *dirty[2 * CN_NODES_MAX + 1];
 	uint32_t srq_posted;
 	uint32_t rq_posted;          /**< sum over the connections' own receive queues */
 	bool rq_short;               /**< one of those could not be refilled */

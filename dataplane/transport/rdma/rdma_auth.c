@@ -111,6 +111,18 @@ void cn_rdma_auth_greeting(struct cn_transport *t, struct cn_rdma_link *l,
 	}
 }
 
+bool cn_rdma_auth_is_fresh(
+	struct cn_transport *t, struct cn_rdma_peer *p, const struct cn_rdma_header *h)
+{
+	bool fresh = (p != NULL && cn_rdma_seal_accept(&p->replay, h)) || !cn_rdma_auth_required(t);
+
+	if (fresh) {
+		cn_keyring_confirm(t->keys);
+	}
+	t->rdma.rx_drop_replay += !fresh;
+	return fresh;
+}
+
 void cn_rdma_auth_review(struct cn_transport *t)
 {
 	note_keys(t);
@@ -118,7 +130,7 @@ void cn_rdma_auth_review(struct cn_transport *t)
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		struct cn_rdma_link *l = t->link[i];
 
-		if (l == NULL || l->life != CN_RDMA_UP || l->authentic) {
+		if (l == NULL || l->life != CN_RDMA_UP || l->authentic || l->main_serial != 0) {
 			continue;
 		}
 		if (l->used && cn_rdma_auth_required(t)) {

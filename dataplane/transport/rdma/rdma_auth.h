@@ -21,6 +21,22 @@ static inline bool cn_rdma_auth_required(const struct cn_transport *t)
 	return __atomic_load_n(&t->auth_required, __ATOMIC_RELAXED);
 }
 
+/** @return whether a message may be sealed. @role data */
+static inline bool cn_rdma_auth_has_keys(const struct cn_transport *t)
+{
+	return t->keys->send != NULL || t->keys->other != NULL;
+}
+
+/**
+ * Checks the number of a sealed message. Beside clear traffic there is no such check.
+ *
+ * @param p its sender; NULL: not authenticated
+ * @return false: a replay, which is counted
+ * @role data
+ */
+CN_MUST_CHECK bool cn_rdma_auth_is_fresh(
+	struct cn_transport *t, struct cn_rdma_peer *p, const struct cn_rdma_header *h);
+
 /** Takes the keyring of the transport's settings. @role control, before the other threads */
 void cn_rdma_auth_init(struct cn_transport *t);
 

@@ -8,9 +8,10 @@
 #include "dataplane/transport/address.h"
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_auth.h"
-#include "dataplane/transport/rdma/rdma_depth.h"
+#include "dataplane/transport/rdma/rdma_bulk_cm.h"
 #include "dataplane/transport/rdma/rdma_group.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
+#include "dataplane/transport/rdma/rdma_nodes.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
 #include "dataplane/transport/rdma/rdma_qp.h"
@@ -24,8 +25,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Back-off between attempts: doubled from the minimum to the maximum. */
-#define BACKOFF_MIN CN_MS(10)
+/** Back-off between attempts is doubled up to this. */
 #define BACKOFF_MAX CN_MS(250)
 /** An attempt that takes longer is given up; the library would try for a minute. */
 #define ATTEMPT_MAX CN_MS(1000)
@@ -46,8 +46,7 @@ static void note(struct cn_rdma_cm *m, enum cn_rdma_note_kind kind, void *p)
 
 /* Links. */
 
-/** A new link with a free serial. NULL: no memory, or too many are being taken down */
-static struct cn_rdma_link *link_new(struct cn_rdma_cm *m)
+struct cn_rdma_link *cn_rdma_cm_link_new(struct cn_rdma_cm *m)
 {
 	struct cn_rdma_link *l = NULL;
 
@@ -90,8 +89,8 @@ static void link_free(struct cn_rdma_cm *m, struct cn_rdma_link *l)
  */
 static void link_done(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	if (m->repair != CN_RDMA_WORKS || l->qpn == 0) {
-		link_free(m, l); /* without a queue pair the peer does not know it */
+	if (m->repair != CN_RDMA_WORKS || l->qpn == 0 || l->id == NULL) {
+		link_free(m, l); /* the peer's manager does not know it */
 		return;
 	}
 	if (l->qp != NULL) {
@@ -166,7 +165,7 @@ static void link_over(
 	}
 }
 
-static void link_end(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
+void cn_rdma_cm_link_end(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
 	link_over(m, l, CN_RDMA_NOTE_LOST, now);
 }
@@ -185,7 +184,7 @@ void cn_rdma_cm_failed(struct cn_rdma_cm *m, const struct ibv_qp *qp, cn_ns now)
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		if (m->link[i] != NULL && m->link[i]->qp == qp) {
 			m->link[i]->failed |= m->link[i]->stage == CN_RDMA_ESTABLISHED;
-			link_end(m, m->link[i], now);
+			cn_rdma_cm_link_end(m, m->link[i], now);
 			return;
 		}
 	}
@@ -194,7 +193,7 @@ void cn_rdma_cm_failed(struct cn_rdma_cm *m, const struct ibv_qp *qp, cn_ns now)
 static void link_failed(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
 	m->stats.cm_failed++;
-	link_end(m, l, now);
+	cn_rdma_cm_link_end(m, l, now);
 }
 
 static void show(struct cn_rdma_cm *m, struct cn_rdma_link *l)
@@ -207,7 +206,7 @@ static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
 	l->stage = CN_RDMA_ESTABLISHED;
 	l->deadline = l->candidate ? l->deadline : CN_NEVER;
-	l->conn->backoff = BACKOFF_MIN;
+	l->conn->backoff = CN_RDMA_CM_BACKOFF_MIN;
 	m->stats.cm_established++;
 	note(m, CN_RDMA_NOTE_UP, l);
 }
@@ -242,7 +241,7 @@ static void begin(struct cn_rdma_cm *m, struct cn_rdma_conn *c, cn_ns now)
 {
 	const struct cn_verbs *v = m->port->v;
 	struct sockaddr_storage from = m->local;
-	struct cn_rdma_link *l = link_new(m);
+	struct cn_rdma_link *l = cn_rdma_cm_link_new(m);
 	uint8_t tos = cn_rdma_qp_traffic_class(m->port);
 	uint8_t timeout = m->port->conf.ack_timeout;
 
@@ -336,7 +335,7 @@ static void attach(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	struct cn_rdma_conn *c = l->conn;
 
 	if (c->successor != NULL) {
-		link_end(m, c->successor, now);
+		cn_rdma_cm_link_end(m, c->successor, now);
 	}
 	if (l->candidate && c->link != NULL && c->link->stage == CN_RDMA_ESTABLISHED) {
 		c->successor = l;
@@ -351,7 +350,7 @@ static void attach(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 static void asked(
 	struct cn_rdma_cm *m, struct rdma_cm_id *id, const void *data, size_t len, cn_ns now)
 {
-	struct cn_rdma_link *l = link_new(m);
+	struct cn_rdma_link *l = cn_rdma_cm_link_new(m);
 
 	m->stats.cm_requests++;
 	if (l != NULL && m->repair == CN_RDMA_WORKS && cn_rdma_hello_read(l, data, len)) {
@@ -408,7 +407,7 @@ static void link_event(
 		break;
 	case RDMA_CM_EVENT_REJECTED:
 		m->stats.cm_rejected++;
-		link_end(m, l, now);
+		cn_rdma_cm_link_end(m, l, now);
 		break;
 	case RDMA_CM_EVENT_ADDR_ERROR:
 	case RDMA_CM_EVENT_ROUTE_ERROR:
@@ -484,6 +483,9 @@ static void used(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 		return;
 	}
 	l->deadline = CN_NEVER;
+	if (l->stage == CN_RDMA_BULK) {
+		return;
+	}
 	l->conn->reported = false;
 	if (l->conn->successor == l) {
 		link_over(m, l->conn->link, CN_RDMA_NOTE_REPLACED, now);
@@ -507,80 +509,7 @@ static void close_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	note(m, CN_RDMA_NOTE_GONE, l);
 }
 
-static bool is_listed(const struct cn_transport *t, const struct cn_rdma_conn *c)
-{
-	struct sockaddr_storage a;
-
-	for (uint32_t i = 0; i < t->n_new_peers; i++) {
-		if (t->new_peers[i].node == c->node &&
-			cn_socket_address(&t->new_peers[i].addr, &a) != 0 &&
-			memcmp(&a, &c->addr, sizeof a) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-static void conn_add(struct cn_rdma_cm *m, const struct cn_peer *p)
-{
-	struct cn_rdma_conn *c = &m->conn[m->n_conns];
-
-	for (uint32_t i = 0; i < m->n_conns; i++) {
-		if (m->conn[i].node == p->node) {
-			return;
-		}
-	}
-	if (p->node == m->me) {
-		return;
-	}
-	*c = (struct cn_rdma_conn){
-		.node = p->node, .active = m->me < p->node, .backoff = BACKOFF_MIN};
-	m->n_conns += cn_socket_address(&p->addr, &c->addr) != 0;
-}
-
-/** Moves a peer to another place; its link knows it by address. */
-static void conn_move(struct cn_rdma_conn *to, const struct cn_rdma_conn *from)
-{
-	*to = *from;
-	if (to->link != NULL) {
-		to->link->conn = to;
-	}
-	if (to->successor != NULL) {
-		to->successor->conn = to;
-	}
-}
-
-static void take_peers(struct cn_rdma_cm *m, cn_ns now)
-{
-	struct cn_transport *t = m->t;
-
-	for (uint32_t i = 0; i < m->n_conns;) {
-		struct cn_rdma_conn *c = &m->conn[i];
-		if (is_listed(t, c)) {
-			i++;
-			continue;
-		}
-		while (c->link != NULL) {
-			link_end(m, c->link, now);
-		}
-		if (i != --m->n_conns) {
-			conn_move(c, &m->conn[m->n_conns]);
-		}
-	}
-	for (uint32_t i = 0; i < t->n_new_peers; i++) {
-		conn_add(m, &t->new_peers[i]);
-	}
-	if (m->repair == CN_RDMA_WORKS && cn_rdma_depth_grow(m->port, m->n_conns) == -EAGAIN) {
-		cn_rdma_report_add(&m->report,
-			"the RDMA queues cannot grow to %u nodes: the port is reopened with larger "
-			"ones",
-			m->n_conns + 1);
-		cn_rdma_repair_begin(m, now);
-	}
-	__atomic_store_n(&t->peers_busy, false, __ATOMIC_RELEASE);
-	note(m, CN_RDMA_NOTE_TAKEN, NULL);
-}
-
+// NOLINTNEXTLINE(readability-function-size): a case for each kind
 static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct cn_rdma_note n;
@@ -593,6 +522,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		cn_rdma_ah_close(m->port, n.p);
 		break;
 	case CN_RDMA_NOTE_ERROR:
+	case CN_RDMA_NOTE_BULK_ERROR:
 		cn_rdma_qp_report(m, &n);
 		break;
 	case CN_RDMA_NOTE_FILLED:
@@ -622,7 +552,13 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		cn_rdma_group_revive(m, now);
 		break;
 	case CN_RDMA_NOTE_PEERS:
-		take_peers(m, now);
+		cn_rdma_nodes_take(m, now);
+		break;
+	case CN_RDMA_NOTE_BULK_WANTED:
+		cn_rdma_bulk_cm_wanted(m, n.p, (enum cn_rdma_bulk_need)n.a);
+		break;
+	case CN_RDMA_NOTE_BULK_START:
+		cn_rdma_bulk_cm_start(m, n.p, n.a, now);
 		break;
 	case CN_RDMA_NOTE_HEARD:
 		cn_rdma_group_heard(m, &n, now);
@@ -694,7 +630,7 @@ static void expire(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	}
 	m->stats.cm_unauthentic += l->stage == CN_RDMA_ESTABLISHED;
 	m->stats.cm_timeouts += l->stage != CN_RDMA_ESTABLISHED;
-	link_end(m, l, now);
+	cn_rdma_cm_link_end(m, l, now);
 }
 
 /** Gives up links that are too slow, begins those that are due. @return next time */
@@ -743,6 +679,7 @@ cn_ns cn_rdma_cm_step(struct cn_rdma_cm *m, cn_ns now)
 		at = cn_ns_min(at, cn_rdma_group_keep(m, now));
 		start_listening(m, now);
 		at = cn_ns_min(at, m->listening ? keep_connected(m, now) : m->listen_at);
+		at = cn_ns_min(at, cn_rdma_bulk_cm_keep(m, now));
 	}
 	show_stats(m);
 	return at;
@@ -761,7 +698,7 @@ void cn_rdma_cm_init(struct cn_transport *t, const struct cn_peer *peers, uint32
 	(void)cn_socket_address(&t->conf.local, &m->local);      /* the port is bound to it */
 	(void)cn_socket_address(&t->conf.group, &m->group.addr); /* none: is not joined */
 	for (uint32_t i = 0; i < n; i++) {
-		conn_add(m, &peers[i]);
+		cn_rdma_nodes_add(m, &peers[i]);
 	}
 }
 

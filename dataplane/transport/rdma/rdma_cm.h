@@ -14,6 +14,9 @@
 
 #include "dataplane/transport/rdma/rdma.h"
 
+/** First back-off between attempts to connect. */
+#define CN_RDMA_CM_BACKOFF_MIN CN_MS(10)
+
 /**
  * Starts it: nothing is connected yet.
  *
@@ -30,6 +33,13 @@ void cn_rdma_cm_init(struct cn_transport *t, const struct cn_peer *peers, uint32
  * @role helper
  */
 cn_ns cn_rdma_cm_step(struct cn_rdma_cm *m, cn_ns now);
+
+/** @return a new link with a free serial; NULL: no memory, or too many are being taken down.
+ * @role helper */
+struct cn_rdma_link *cn_rdma_cm_link_new(struct cn_rdma_cm *m);
+
+/** Ends a link: at once, or by a note if the poll thread has it. @role helper */
+void cn_rdma_cm_link_end(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now);
 
 /** The device says that a queue pair has failed: ends its connection. @role helper */
 void cn_rdma_cm_failed(struct cn_rdma_cm *m, const struct ibv_qp *qp, cn_ns now);

@@ -12,6 +12,8 @@
 /** The sender takes direct datagrams outside the connection. Releases up to 0.4.0 would take them
  * for proof that multicast works. */
 #define CN_RDMA_HELLO_DIRECT 2u
+/** The sender accepts a bulk connection (rdma_bulk.h). */
+#define CN_RDMA_HELLO_BULK 4u
 /** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
 #define CN_RDMA_HELLO_ELEM_MIN 1024u
 

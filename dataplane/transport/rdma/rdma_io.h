@@ -17,8 +17,17 @@ struct cn_room cn_rdma_tx_direct_room(
 /** The same. @return as there. @role data */
 uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 
-/** Tells peers what has changed: how we hear their multicasts, and our offer. @role data */
+/** Tells peers what has changed: how we hear their multicasts, our offer, and the state of their
+ * bulk connections. @role data */
 void cn_rdma_tx_group(struct cn_transport *t);
+
+/** Adds a word to a connection's batch. @return false: no room, or no buffer. @role data */
+CN_MUST_CHECK bool cn_rdma_tx_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
+
+/** Makes a frame of received bytes. @return NULL: the pool is used up, and b given back. @role data
+ */
+struct cn_frame *cn_rdma_rx_frame(
+	struct cn_transport *t, struct cn_rdma_buf *b, struct cn_crypto_buf buf);
 
 /** Seals and posts a greeting of len bytes. @return false: no room, or no buffer. @role data */
 CN_MUST_CHECK bool cn_rdma_tx_greeting(

@@ -6,6 +6,8 @@
 
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_bulk.h"
+#include "dataplane/transport/rdma/rdma_bulk_mem.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
@@ -47,13 +49,15 @@ struct cn_rdma_link *cn_rdma_link_by_qpn(struct cn_transport *t, uint32_t qpn)
 	return l;
 }
 
-/** Every node that is connected takes datagrams of this length. */
+/** Finds what every node that is connected takes. */
 static void settle_datagram(struct cn_transport *t)
 {
 	t->datagram = t->face.mtu;
+	t->all_bulk = t->face.bulk;
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		if (t->peer[i].known) {
 			t->datagram = CN_MIN(t->datagram, t->peer[i].mtu);
+			t->all_bulk = t->all_bulk && t->peer[i].takes_bulk;
 		}
 	}
 }
@@ -83,6 +87,16 @@ void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l)
 	l->n_left = 0;
 }
 
+static void stop(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	l->life = CN_RDMA_STOPPING;
+	l->sq.failed = true; /* no post may run beside the manager's calls */
+	if (l->main_serial != 0) {
+		cn_rdma_bulk_ended(t, l);
+	}
+	cn_rdma_link_tell(t, CN_RDMA_NOTE_STOP, l);
+}
+
 /** Ends a connection. @return true if its peer was sent to by it */
 static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 {
@@ -95,9 +109,10 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 	if (used) {
 		p->link = NULL;
 	}
-	l->life = CN_RDMA_STOPPING;
-	l->sq.failed = true; /* no post may run beside the manager's calls */
-	cn_rdma_link_tell(t, CN_RDMA_NOTE_STOP, l);
+	if (l->bulk.link != NULL) {
+		stop(t, l->bulk.link);
+	}
+	stop(t, l);
 	return used;
 }
 
@@ -132,6 +147,7 @@ static void learn(struct cn_transport *t, struct cn_rdma_peer *p, const struct c
 {
 	p->known = true;
 	p->in_group = l->in_group;
+	p->takes_bulk = l->takes_bulk;
 	p->mtu = l->mtu;
 	p->ud_qpn = l->ud_qpn;
 	settle_datagram(t);
@@ -163,7 +179,10 @@ static void take_known(struct cn_transport *t, struct cn_rdma_link *l)
 	if (l->rq_depth == 0) {
 		enter(t, l);
 	}
-	if (p == NULL || cn_rdma_auth_required(t)) {
+	if (l->main_serial != 0 && !cn_rdma_bulk_made(t, l)) {
+		stop(t, l);
+	}
+	if (l->main_serial != 0 || p == NULL || cn_rdma_auth_required(t)) {
 		return;
 	}
 	p->ah = l->ah;
@@ -198,8 +217,13 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 
 static void take_up(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (l->life == CN_RDMA_KNOWN) { /* else it has failed meanwhile */
-		l->life = CN_RDMA_UP;
+	if (l->life != CN_RDMA_KNOWN) {
+		return; /* it has failed meanwhile */
+	}
+	l->life = CN_RDMA_UP;
+	if (l->main_serial != 0) {
+		cn_rdma_bulk_started(t, l);
+	} else {
 		cn_rdma_auth_begin(t, l);
 	}
 }
@@ -221,6 +245,8 @@ static void take_address(struct cn_transport *t, const struct cn_rdma_note *n)
 	p->in_group = true;
 	p->ud_qpn = n->b;
 	p->ah = n->p;
+	p->takes_bulk = false;
+	settle_datagram(t);
 }
 
 static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
@@ -279,16 +305,19 @@ void cn_rdma_link_port(struct cn_transport *t)
 	t->face = (struct cn_rdma_face){.number = p->number,
 		.kind = p->iwarp ? 2 : p->ethernet,
 		.thread_domain = p->lockless != NULL,
+		.bulk = p->bulk_lack == NULL,
 		.mtu = p->mtu,
 		.rq_depth = p->rq_depth,
 		.gid = p->gid};
 	settle_datagram(t);
 	cn_rdma_rq_refill(t);
+	cn_rdma_bulk_mem_refill(t);
 }
 
 static void take_opened(struct cn_transport *t)
 {
 	cn_rdma_rq_reclaim(t);
+	cn_rdma_bulk_mem_reclaim(&t->port->mem.bulk);
 	if (t->ud.held != NULL) {
 		cn_rdma_sq_drop(t, &t->ud);
 		t->ud.qp = t->port->ud;
@@ -411,6 +440,9 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		break;
 	case CN_RDMA_NOTE_RETIRED:
 	case CN_RDMA_NOTE_ERROR:
+	case CN_RDMA_NOTE_BULK_ERROR:
+	case CN_RDMA_NOTE_BULK_WANTED:
+	case CN_RDMA_NOTE_BULK_START:
 	case CN_RDMA_NOTE_USED:
 	case CN_RDMA_NOTE_FILLED:
 	case CN_RDMA_NOTE_PROVEN:

@@ -16,6 +16,7 @@
  */
 #include "dataplane/transport/rdma/rdma_mem.h"
 
+#include "dataplane/transport/rdma/rdma_bulk_mem.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -32,7 +33,14 @@ static struct cn_frame *source_take(void *env)
 
 static void source_give(void *env, struct cn_frame *f)
 {
-	cn_rdma_mem_give(env, cn_rdma_mem_of(f));
+	struct cn_rdma_mem *m = env;
+	struct cn_rdma_buf *b = cn_rdma_mem_of(f);
+
+	if (b->queue == CN_RDMA_RQ_LENT) {
+		b->queue = CN_RDMA_RQ_NONE;
+		cn_rdma_bulk_mem_release(&m->bulk, f->priv);
+	}
+	cn_rdma_mem_give(m, b);
 }
 
 struct cn_rdma_buf *cn_rdma_mem_take(struct cn_rdma_mem *m)

@@ -33,17 +33,20 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_RETIRE,  /**< handle ah replaces the one in struct cn_rdma_ah p */
 	CN_RDMA_NOTE_RETIRED, /**< no datagram uses that one any more */
 	CN_RDMA_NOTE_ERROR, /**< a request for node a (0: datagrams) failed: status b, vendor's c */
-	CN_RDMA_NOTE_FILLED, /**< link p has receive buffers */
-	CN_RDMA_NOTE_PROVEN, /**< link p, which may not send yet, has received a message */
-	CN_RDMA_NOTE_USED,   /**< link p, a candidate, has become its peer's connection */
-	CN_RDMA_NOTE_STOP,   /**< stop link p */
-	CN_RDMA_NOTE_CLOSE,  /**< destroy link p's queue pair */
-	CN_RDMA_NOTE_FREE,   /**< link p is no longer used */
-	CN_RDMA_NOTE_HALT,   /**< the queue pair for datagrams has failed: stop it */
-	CN_RDMA_NOTE_REVIVE, /**< all that it had received was read: start it again */
-	CN_RDMA_NOTE_PEERS,  /**< the list of nodes has changed: cn_transport.new_peers */
-	CN_RDMA_NOTE_HEARD,  /**< node a, not connected, sent a datagram from b, port c and gid */
-	CN_RDMA_NOTE_LEFT    /**< the poll thread does not use the port until it is opened */
+	CN_RDMA_NOTE_BULK_ERROR,  /**< the same on a bulk connection */
+	CN_RDMA_NOTE_FILLED,      /**< link p has receive buffers */
+	CN_RDMA_NOTE_PROVEN,      /**< link p, which may not send yet, has received a message */
+	CN_RDMA_NOTE_USED,        /**< link p, a candidate or a bulk connection, is in use */
+	CN_RDMA_NOTE_STOP,        /**< stop link p */
+	CN_RDMA_NOTE_CLOSE,       /**< destroy link p's queue pair */
+	CN_RDMA_NOTE_FREE,        /**< link p is no longer used */
+	CN_RDMA_NOTE_HALT,        /**< the queue pair for datagrams has failed: stop it */
+	CN_RDMA_NOTE_REVIVE,      /**< all that it had received was read: start it again */
+	CN_RDMA_NOTE_PEERS,       /**< the list of nodes has changed: cn_transport.new_peers */
+	CN_RDMA_NOTE_BULK_WANTED, /**< link p needs a bulk connection: enum cn_rdma_bulk_need a */
+	CN_RDMA_NOTE_BULK_START,  /**< join bulk connection p to the peer's queue pair a */
+	CN_RDMA_NOTE_HEARD, /**< node a, not connected, sent a datagram from b, port c and gid */
+	CN_RDMA_NOTE_LEFT   /**< the poll thread does not use the port until it is opened */
 };
 
 struct cn_rdma_note {

@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_page.h"
 
 #include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_bulk.h"
 #include "rings/base/stats_page.h"
 
 #include <endian.h>
@@ -44,8 +45,12 @@ void cn_rdma_page_names(struct cn_transport *t, struct cn_stats_page *p)
 	cn_stats_page_gauges(p, p->n - 2 * t->shown_n - 1, 2 * t->shown_n + 1);
 }
 
-static uint64_t state_of(const struct cn_rdma_peer *p)
+/** Connections outlast a port that is down, since nothing is sent that could fail. */
+static uint64_t state_of(const struct cn_transport *t, const struct cn_rdma_peer *p)
 {
+	if (!t->up) {
+		return CN_RDMA_PAGE_UNKNOWN;
+	}
 	return p->link != NULL ? CN_RDMA_PAGE_CONNECTED
 	       : p->known      ? CN_RDMA_PAGE_DATAGRAM
 			       : CN_RDMA_PAGE_UNKNOWN;
@@ -61,7 +66,7 @@ static void publish_peers(const struct cn_transport *t, struct cn_stats_page *p,
 		for (uint32_t i = 0; i < t->n_peers && n < t->shown_n; i++) {
 			if ((t->peer[i].link != NULL) == (connected != 0)) {
 				v[2 * n] = t->peer[i].node;
-				v[2 * n + 1] = state_of(&t->peer[i]);
+				v[2 * n + 1] = state_of(t, &t->peer[i]);
 				n++;
 			}
 		}
@@ -76,15 +81,20 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 	uint64_t copy[N_CM_STATS];
 	uint64_t number = t->face.number;
 	uint64_t connected = 0;
+	uint64_t bulk = 0;
 	uint32_t at = t->stats_at;
 
 	for (uint32_t i = 0; i < t->n_peers; i++) {
-		connected += t->peer[i].link != NULL;
+		if (state_of(t, &t->peer[i]) == CN_RDMA_PAGE_CONNECTED) {
+			connected++;
+			bulk += cn_rdma_bulk_of(t->peer[i].link) != NULL;
+		}
 	}
 	const uint64_t values[N_VALUES] = {t->up, t->face.kind, t->face.mtu, t->datagram,
 		be64toh(t->face.gid.global.subnet_prefix), be64toh(t->face.gid.global.interface_id),
-		t->group != NULL && port->multicast, t->n_peers, connected, port->srq_depth,
-		t->srq_posted, port->sq_depth, __atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
+		t->up && t->group != NULL && port->multicast, t->n_peers, connected, bulk,
+		port->srq_depth, t->srq_posted, port->sq_depth,
+		__atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
 		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n, port->mem.n_free,
 		t->face.rq_depth, t->rq_posted, port->window, t->face.thread_domain};
 	cn_stats_page_set(p, at, values, N_VALUES);

@@ -6,6 +6,7 @@
 #ifndef CN_RDMA_PARTS_H
 #define CN_RDMA_PARTS_H
 
+#include "dataplane/transport/rdma/rdma_bulk_parts.h"
 #include "dataplane/transport/rdma/rdma_seal.h"
 #include "dataplane/transport/rdma/verbs.h"
 #include "dataplane/transport/transport.h"
@@ -64,6 +65,8 @@ enum cn_rdma_hears {
 
 /** Receive queues, as a buffer names them: none, the port's, and from here on by link slot. */
 enum { CN_RDMA_RQ_NONE, CN_RDMA_RQ_PORT, CN_RDMA_RQ_LINK };
+/** Instead of a queue: the frame's bytes are in the bundle's buffer that `priv` points to. */
+#define CN_RDMA_RQ_LENT UINT16_MAX
 
 /** A buffer; the frame in it is its first member, so that a frame is its buffer. */
 struct cn_rdma_buf {
@@ -72,6 +75,18 @@ struct cn_rdma_buf {
 	uint16_t queue; /**< CN_RDMA_RQ_*: where the device has it, to receive into */
 	uint8_t epoch;  /**< times that it was taken back without a completion */
 	bool given;     /**< only work requests still hold it */
+};
+
+/** See rdma_bulk_mem.h. Role data's. */
+struct cn_rdma_bulk_mem {
+	struct cn_arena *arena; /**< NULL: there is none */
+	uint32_t lkey;
+	uint32_t current; /**< the block that was written to last */
+	uint32_t used;    /**< of it [bytes] */
+	uint64_t idle;    /**< receive buffers that are to be posted, a bit for each */
+	struct cn_rdma_buf block[CN_RDMA_BLOCKS];
+	/** `queue` is CN_RDMA_RQ_PORT while one is posted, and CN_RDMA_RQ_LINK while it is read. */
+	struct cn_rdma_buf receive[CN_RDMA_BULK_RECEIVES];
 };
 
 /** Buffers that the device can reach. Role data's. */
@@ -86,6 +101,7 @@ struct cn_rdma_mem {
 	uint32_t lkey;
 	uint32_t ud_lead; /**< the device writes a datagram so far ahead of frame.buf [bytes] */
 	uint32_t rc_lead; /**< and a connection's message */
+	struct cn_rdma_bulk_mem bulk;
 };
 
 /** A send queue, its batch under construction, and what its work requests still read. */
@@ -130,6 +146,7 @@ enum cn_rdma_stage {
 	CN_RDMA_REQUESTED, /**< we asked */
 	CN_RDMA_ACCEPTED,  /**< we accepted, and wait for the confirmation */
 	CN_RDMA_ESTABLISHED,
+	CN_RDMA_BULK, /**< a bulk connection, whose handshake is the poll thread's */
 	CN_RDMA_ENDED /**< the poll thread knows, or never knew it */
 };
 
@@ -150,7 +167,9 @@ struct cn_rdma_link {
 	struct ibv_ah *ah;        /**< to it; CN_RDMA_NOTE_RETIRE replaces it. NULL: none */
 	struct ibv_ah *direct_ah; /**< the same in the data's class; NULL: tx_direct() uses `sq` */
 	uint32_t ud_qpn;          /**< its queue pair for datagrams */
-	bool candidate; /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
+	uint32_t main_serial; /**< it is the bulk connection beside that one; 0: it is a main one */
+	bool takes_bulk;      /**< CN_RDMA_HELLO_BULK */
+	bool candidate;       /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
 
 	/* The poll thread's. */
 	enum cn_rdma_life life;
@@ -162,7 +181,6 @@ struct cn_rdma_link {
 	bool broken;             /**< it broke the rules: nothing more is read from it */
 	bool authentic;          /**< the peer has returned our challenge */
 	bool used;               /**< it has become its peer's connection */
-	bool has_sent_direct;    /**< tx_direct() has served its peer */
 	uint64_t challenge;      /**< ours; 0: not sent yet */
 	uint64_t peer_challenge;
 	bool owes_offer;        /**< the peer lacks our latest offer of AES-GCM */
@@ -170,6 +188,7 @@ struct cn_rdma_link {
 	uint32_t n_left;        /**< pieces of a frame that are still to come; 0: between frames */
 	struct cn_frame *first; /**< those that are there */
 	struct cn_frame *last;
+	struct cn_rdma_bulk bulk;
 	struct cn_rdma_link *next_qpn; /**< in its chain of by_qpn */
 
 	/* The manager's. */
@@ -186,6 +205,8 @@ struct cn_rdma_link {
 	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
 	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */
 	bool one_packet;   /**< it does not, and the path's is too large: pieces fit one packet */
+	uint32_t peer_qpn; /**< of a bulk connection */
+	struct cn_rdma_bulk_attempts attempts;
 	cn_ns deadline;
 };
 
@@ -197,6 +218,7 @@ struct cn_rdma_peer {
 	bool asked;                /**< the manager is finding out how datagrams reach it */
 	bool known;                /**< the following are valid; they survive the connection */
 	bool in_group;
+	bool takes_bulk;
 	bool awaited; /**< no datagram has come from it since the last check() */
 	bool unheard; /**< nor until the one after: it is to use the connection */
 	uint32_t mtu;

@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_port.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_bulk_mem.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/socket.h"
@@ -336,7 +337,8 @@ static struct ibv_qp *open_without_loopback(struct cn_rdma_port *p, struct ibv_q
  * Only trying shows how much a device can send inside a work request. Any refusal may mean "less":
  * bnxt_re leaves errno as it was.
  */
-static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ibv_qp_type type)
+static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ibv_qp_type type,
+	struct ibv_srq *srq, uint32_t depth)
 {
 	static const uint32_t inline_sizes[] = {CN_RDMA_INLINE, 128, 96, 64, 48, 32, 0};
 	bool ud = type == IBV_QPT_UD;
@@ -344,9 +346,9 @@ static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ib
 	for (uint32_t i = 0; i < CN_ARRAY_LEN(inline_sizes); i++) {
 		struct ibv_qp_init_attr a = {.send_cq = p->cq,
 			.recv_cq = p->cq,
-			.srq = p->srq,
+			.srq = srq,
 			.qp_type = type,
-			.cap = {.max_send_wr = ud ? p->ud_depth : p->sq_depth,
+			.cap = {.max_send_wr = depth,
 				.max_send_sge = 1,
 				.max_inline_data = inline_sizes[i]}};
 		struct ibv_qp *qp;
@@ -369,7 +371,7 @@ static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ib
 	return NULL;
 }
 
-struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p)
+struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p, struct ibv_srq *srq, uint32_t depth)
 {
 	struct ibv_qp *qp = NULL;
 
@@ -378,10 +380,10 @@ struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p)
 		return NULL;
 	}
 	if (p->lockless != NULL) {
-		qp = make_qp(p, p->lockless, IBV_QPT_RC);
+		qp = make_qp(p, p->lockless, IBV_QPT_RC, srq, depth);
 	}
 	if (qp == NULL) {
-		qp = make_qp(p, p->pd, IBV_QPT_RC);
+		qp = make_qp(p, p->pd, IBV_QPT_RC, srq, depth);
 	}
 	p->n_qps += qp != NULL;
 	return qp;
@@ -452,7 +454,7 @@ int cn_rdma_port_queues(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 		rc = cn_verbs_error();
 	} else if (!p->iwarp) {
 		what = "queue pair for datagrams";
-		p->ud = make_qp(p, p->pd, IBV_QPT_UD);
+		p->ud = make_qp(p, p->pd, IBV_QPT_UD, p->srq, p->ud_depth);
 		rc = p->ud != NULL ? start_ud(p) : cn_verbs_error();
 	}
 	p->ud_qpn = p->ud != NULL ? p->ud->qp_num : UINT32_MAX;
@@ -462,6 +464,7 @@ int cn_rdma_port_queues(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 		return -rc;
 	}
 	open_thread_domain(p);
+	cn_rdma_bulk_mem_open(p);
 	return 0;
 }
 
@@ -475,6 +478,7 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 		p->ud = NULL;
 	}
 	cn_rdma_ah_close_all(p);
+	cn_rdma_bulk_mem_shut(p);
 	if (p->lockless != NULL) {
 		(void)v->pd_close(p->lockless);
 		p->lockless = NULL;
@@ -540,6 +544,7 @@ void cn_rdma_port_close(struct cn_rdma_port *p)
 	}
 	cn_rdma_port_shut(p);
 	cn_arena_close(p->mem.arena);
+	cn_arena_close(p->mem.bulk.arena);
 	if (p->channel != NULL) {
 		p->v->channel_close(p->channel);
 	}

@@ -68,10 +68,12 @@ bool cn_rdma_port_differs(const struct cn_rdma_port *p, const struct cn_addr *lo
  * Makes a queue pair for one connection. The completion queue has room for all that it can
  * complete.
  *
+ * @param srq   from which it receives; NULL: from a queue of its own
+ * @param depth of its send queue, at most sq_depth
  * @return it, in its first state; NULL, errno is set
  * @role helper
  */
-struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p);
+struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p, struct ibv_srq *srq, uint32_t depth);
 /** Closes it. @role helper */
 void cn_rdma_port_qp_close(struct cn_rdma_port *p, struct ibv_qp *qp);
 

@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_qp.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
@@ -45,26 +46,44 @@ static void fit_path_mtu(
 static bool refused(struct cn_rdma_cm *m, const struct cn_rdma_link *l, const char *verb)
 {
 	m->stats.qp_failed++;
-	cn_rdma_report_add(&m->report, "%s cannot %s a queue pair for node %u: %s",
-		m->port->ctx->device->name, verb, l->node, strerrordesc_np(cn_verbs_error()));
+	cn_rdma_report_add(&m->report, "%s cannot %s a queue pair for %snode %u: %s",
+		m->port->ctx->device->name, verb,
+		l->main_serial != 0 ? "replicas' streams to " : "", l->node,
+		strerrordesc_np(cn_verbs_error()));
 	return false;
 }
 
-/** @return 0; otherwise errno is set */
-static int modify(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum ibv_qp_state state)
+/** Gives the path of a main connection the level and class of data. */
+static void use_data_class(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
+{
+	/* That path has the control class already, and data may have none. */
+	if (p->multicast && p->conf.control_traffic_class != 0) {
+		a->grh.traffic_class = 0;
+	}
+	cn_rdma_port_address(p, a);
+}
+
+/** @param id whose path it takes: its own, or its main one's. @return 0; otherwise errno is set */
+static int modify(struct cn_rdma_cm *m, struct cn_rdma_link *l, struct rdma_cm_id *id,
+	enum ibv_qp_state state)
 {
 	struct cn_rdma_port *p = m->port;
 	struct ibv_qp_attr a = {.qp_state = state};
 	int mask = 0;
 
-	if (p->v->qp_attr(l->id, &a, &mask) != 0) {
+	if (p->v->qp_attr(id, &a, &mask) != 0) {
 		return -1;
 	}
 	if (state == IBV_QPS_INIT && p->conf.pkey >= 0) {
 		a.pkey_index = p->pkey_index;
 	}
 	if (state == IBV_QPS_RTR) {
-		cn_rdma_port_control_address(p, &a.ah_attr);
+		if (l->main_serial != 0) {
+			a.dest_qp_num = l->peer_qpn;
+			use_data_class(p, &a.ah_attr);
+		} else {
+			cn_rdma_port_control_address(p, &a.ah_attr);
+		}
 		fit_path_mtu(p, l, &a);
 		a.min_rnr_timer = RNR_TIMER;
 	}
@@ -93,25 +112,22 @@ static void find_ah(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	if (!l->takes_direct || !m->port->multicast) {
 		return;
 	}
-	/* The connection's path has the control class already, and data may have none. */
-	if (m->port->conf.control_traffic_class != 0) {
-		data.grh.traffic_class = 0;
-	}
-	cn_rdma_port_address(m->port, &data);
+	use_data_class(m->port, &data);
 	l->direct_ah =
 		data.sl == a.ah_attr.sl && data.grh.traffic_class == a.ah_attr.grh.traffic_class
 			? l->ah
 			: cn_rdma_ah_renew(m, &data);
 }
 
-bool cn_rdma_qp_make(struct cn_rdma_cm *m, struct cn_rdma_link *l)
+static bool make(struct cn_rdma_cm *m, struct cn_rdma_link *l, struct rdma_cm_id *id,
+	struct ibv_srq *srq, uint32_t depth)
 {
 	struct cn_rdma_port *p = m->port;
 
-	l->qp = cn_rdma_port_qp(p);
+	l->qp = cn_rdma_port_qp(p, srq, depth);
 	if (l->qp == NULL ||
-		cn_rdma_sq_init(&l->sq, l->qp, l->sq.serial, p->sq_depth, p->inline_max) != 0 ||
-		modify(m, l, IBV_QPS_INIT) != 0) {
+		cn_rdma_sq_init(&l->sq, l->qp, l->sq.serial, depth, p->inline_max) != 0 ||
+		modify(m, l, id, IBV_QPS_INIT) != 0) {
 		return refused(m, l, "create");
 	}
 	l->qpn = l->qp->qp_num;
@@ -119,13 +135,47 @@ bool cn_rdma_qp_make(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	return true;
 }
 
+static bool start(struct cn_rdma_cm *m, struct cn_rdma_link *l, struct rdma_cm_id *id)
+{
+	return (modify(m, l, id, IBV_QPS_RTR) == 0 && modify(m, l, id, IBV_QPS_RTS) == 0) ||
+	       refused(m, l, "start");
+}
+
+bool cn_rdma_qp_make(struct cn_rdma_cm *m, struct cn_rdma_link *l)
+{
+	return make(m, l, l->id, m->port->srq, m->port->sq_depth);
+}
+
 bool cn_rdma_qp_start(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
-	if (!m->port->iwarp && (modify(m, l, IBV_QPS_RTR) != 0 || modify(m, l, IBV_QPS_RTS) != 0)) {
-		return refused(m, l, "start");
+	if (!m->port->iwarp && !start(m, l, l->id)) {
+		return false;
 	}
 	find_ah(m, l);
 	return true;
+}
+
+bool cn_rdma_qp_make_bulk(
+	struct cn_rdma_cm *m, struct cn_rdma_link *bulk, const struct cn_rdma_link *l)
+{
+	struct cn_rdma_port *p = m->port;
+	uint32_t n =
+		m->n_conns + 2; /* every main connection, one that replaces another, and this */
+
+	for (uint32_t i = 0; i < m->n_conns; i++) {
+		n += m->conn[i].link != NULL && m->conn[i].link->attempts.serial != 0;
+	}
+	if (cn_rdma_depth_grow(p, n) != 0) {
+		errno = ENOSPC;
+		return refused(m, bulk, "create");
+	}
+	return make(m, bulk, l->id, p->bulk_srq, p->sq_depth / 2);
+}
+
+bool cn_rdma_qp_start_bulk(
+	struct cn_rdma_cm *m, struct cn_rdma_link *bulk, const struct cn_rdma_link *l)
+{
+	return start(m, bulk, l->id);
 }
 
 uint8_t cn_rdma_qp_traffic_class(const struct cn_rdma_port *p)
@@ -177,7 +227,12 @@ void cn_rdma_qp_report(struct cn_rdma_cm *m, const struct cn_rdma_note *n)
 {
 	const char *status = ibv_wc_status_str((enum ibv_wc_status)n->b);
 
-	if (n->a != 0) {
+	if (n->kind == CN_RDMA_NOTE_BULK_ERROR) {
+		cn_rdma_report_add(&m->report,
+			"the RDMA connection for replicas' streams to node %u failed (%s, vendor "
+			"error 0x%x): they use a slower way until it is re-established",
+			n->a, status, n->c);
+	} else if (n->a != 0) {
 		cn_rdma_report_add(&m->report,
 			"the RDMA connection to node %u failed (%s, vendor error 0x%x) and is "
 			"being re-established",

@@ -18,6 +18,14 @@ CN_MUST_CHECK bool cn_rdma_qp_make(struct cn_rdma_cm *m, struct cn_rdma_link *l)
  */
 CN_MUST_CHECK bool cn_rdma_qp_start(struct cn_rdma_cm *m, struct cn_rdma_link *l);
 
+/** As cn_rdma_qp_make(), beside the main connection l. @return as there. @role helper */
+CN_MUST_CHECK bool cn_rdma_qp_make_bulk(
+	struct cn_rdma_cm *m, struct cn_rdma_link *bulk, const struct cn_rdma_link *l);
+
+/** Joins it to its peer_qpn, on l's path. @return false: it failed, and is counted. @role helper */
+CN_MUST_CHECK bool cn_rdma_qp_start_bulk(
+	struct cn_rdma_cm *m, struct cn_rdma_link *bulk, const struct cn_rdma_link *l);
+
 /** Sends our hello, as a request or an acceptance. @return false: that failed. @role helper */
 CN_MUST_CHECK bool cn_rdma_qp_greet(struct cn_rdma_cm *m, struct cn_rdma_link *l);
 
@@ -36,7 +44,7 @@ void cn_rdma_qp_stop(struct cn_rdma_cm *m, struct cn_rdma_link *l);
 /** The device reports IBV_EVENT_QP_LAST_WQE_REACHED for this queue pair. @role helper */
 void cn_rdma_qp_drained(struct cn_rdma_cm *m, const struct ibv_qp *qp);
 
-/** Reports CN_RDMA_NOTE_ERROR in the device's words. @role helper */
+/** Reports the error of a note in the device's words. @role helper */
 void cn_rdma_qp_report(struct cn_rdma_cm *m, const struct cn_rdma_note *n);
 
 /** Ends the waits of cn_rdma_qp_stop() that are over. @return next deadline. @role helper */

@@ -8,6 +8,9 @@
 
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_bulk.h"
+#include "dataplane/transport/rdma/rdma_bulk_mem.h"
+#include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
@@ -22,12 +25,16 @@
 /** Passes on the first error of a queue pair. @param l its connection; NULL: datagrams */
 static void report(struct cn_transport *t, const struct ibv_wc *wc, const struct cn_rdma_link *l)
 {
+	bool bulk = l != NULL && l->main_serial != 0;
+
 	if (l != NULL ? l->life < CN_RDMA_STOPPING
 		      : wc->qp_num == t->port->ud_qpn && !t->ud.failed) {
-		cn_rdma_note_put(&t->to_cm, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_ERROR,
-						    .a = l != NULL ? l->node : 0,
-						    .b = wc->status,
-						    .c = wc->vendor_err});
+		cn_rdma_note_put(&t->to_cm,
+			&(struct cn_rdma_note){
+				.kind = bulk ? CN_RDMA_NOTE_BULK_ERROR : CN_RDMA_NOTE_ERROR,
+				.a = l != NULL ? l->node : 0,
+				.b = wc->status,
+				.c = wc->vendor_err});
 	}
 }
 
@@ -127,6 +134,14 @@ static struct cn_frame *fill(struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
 	return f;
 }
 
+struct cn_frame *cn_rdma_rx_frame(
+	struct cn_transport *t, struct cn_rdma_buf *b, struct cn_crypto_buf buf)
+{
+	struct cn_frame *f = fill(b, buf.data, buf.len);
+
+	return adopt(t, f) ? f : NULL;
+}
+
 /**
  * Does a datagram come from the node's address? RoCE puts that into the device's header, as a GID
  * or with IPv4 as that header's end. An InfiniBand port's GID tells nothing, nor does a GID index
@@ -167,23 +182,6 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t
 	cn_rdma_note_put(&t->to_cm, &n);
 }
 
-static bool has_keys(const struct cn_transport *t)
-{
-	return t->keys->send != NULL || t->keys->other != NULL;
-}
-
-/** @return false: a replay, dropped and counted. Beside clear traffic there is no such check. */
-static bool is_fresh(struct cn_transport *t, struct cn_rdma_peer *p, const struct cn_rdma_header *h)
-{
-	bool fresh = (p != NULL && cn_rdma_seal_accept(&p->replay, h)) || !cn_rdma_auth_required(t);
-
-	if (fresh) {
-		cn_keyring_confirm(t->keys);
-	}
-	t->rdma.rx_drop_replay += !fresh;
-	return fresh;
-}
-
 /** @param buf a datagram; then the frame in it. @return false: dropped and counted */
 static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct cn_crypto_buf *buf)
 {
@@ -201,7 +199,7 @@ static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct
 		cn_packet_classify(buf->data, buf->len) == CN_CLASS_DIRECT) {
 		h.stream = CN_RDMA_STREAM_DIRECT;
 	}
-	return is_fresh(t, p, &h);
+	return cn_rdma_auth_is_fresh(t, p, &h);
 }
 
 /** A datagram: the device's header first. @return frame, or NULL: dropped, counted */
@@ -210,7 +208,6 @@ static struct cn_frame *take_datagram(
 {
 	uint8_t *head = b->frame.buf - t->port->mem.ud_lead;
 	struct cn_crypto_buf buf = {head + CN_RDMA_GRH, wc->byte_len - CN_RDMA_GRH};
-	struct cn_frame *f;
 	uint32_t from = (wc->wc_flags & IBV_WC_WITH_IMM) != 0 ? ntohl(wc->imm_data) : 0;
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, from);
 
@@ -221,13 +218,12 @@ static struct cn_frame *take_datagram(
 		t->stats.rx_own++;
 	} else if (p == NULL || !comes_from(t, wc, head, p)) {
 		t->rdma.rx_drop_source++;
-	} else if (!has_keys(t) || open_datagram(t, p, &buf)) {
+	} else if (!cn_rdma_auth_has_keys(t) || open_datagram(t, p, &buf)) {
 		/* A direct datagram is unicast, and must not hide that multicast has failed. */
 		if (p->link == NULL || cn_packet_classify(buf.data, buf.len) != CN_CLASS_DIRECT) {
 			heard(t, wc, head, p);
 		}
-		f = fill(b, buf.data, buf.len);
-		return adopt(t, f) ? f : NULL;
+		return cn_rdma_rx_frame(t, b, buf);
 	}
 	cn_rdma_mem_give(&t->port->mem, b);
 	return NULL;
@@ -277,7 +273,7 @@ static struct cn_frame *take_word(
 			p->unheard = true;
 			t->untold = true;
 		}
-	} else {
+	} else if (!cn_rdma_bulk_take_word(t, l, word)) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
 	cn_rdma_mem_give(&t->port->mem, b);
@@ -326,12 +322,12 @@ static void prove(struct cn_transport *t, struct cn_rdma_link *l)
 static bool is_expected(struct cn_transport *t, struct cn_rdma_link *l,
 	const struct cn_rdma_header *h, uint32_t len)
 {
-	if (h->stream != CN_RDMA_STREAM_CONNECTED ||
+	if (h->stream != CN_RDMA_STREAM_CONNECTED || h->content == CN_RDMA_BUNDLED ||
 		(h->content == CN_RDMA_WORD && len != sizeof(uint32_t))) {
 		t->rdma.rx_drop_header++;
 		return false;
 	}
-	if (!is_fresh(t, l->authentic ? cn_rdma_link_peer(t, l->node) : NULL, h)) {
+	if (!cn_rdma_auth_is_fresh(t, l->authentic ? cn_rdma_link_peer(t, l->node) : NULL, h)) {
 		return false;
 	}
 	/* A piece is missing if it had a key that this node did not have yet. */
@@ -358,8 +354,7 @@ static struct cn_frame *take_sealed(struct cn_transport *t, struct cn_rdma_link 
 		return take_word(t, l, b, buf.data);
 	}
 	if (h->n_pieces == 1) {
-		struct cn_frame *f = fill(b, buf.data, buf.len);
-		return adopt(t, f) ? f : NULL;
+		return cn_rdma_rx_frame(t, b, buf);
 	}
 	l->n_left = (uint32_t)h->n_pieces - h->piece;
 	l->next_number = h->number + 1;
@@ -374,7 +369,6 @@ static struct cn_frame *take_message(
 	struct cn_crypto_buf buf = {message_in(t, b), wc->byte_len};
 	enum cn_rdma_opened opened = CN_RDMA_CLEAR;
 	struct cn_rdma_header h;
-	struct cn_frame *f;
 
 	t->rdma.rx_rc++;
 	if (l == NULL || l->broken) {
@@ -385,7 +379,7 @@ static struct cn_frame *take_message(
 	if (buf.len > CN_RDMA_GRH + t->port->mem.elem_size) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
-	if (has_keys(t)) {
+	if (cn_rdma_auth_has_keys(t)) {
 		opened = cn_rdma_seal_open(t, l->node, &buf, &h);
 	}
 	if (opened == CN_RDMA_DROPPED) {
@@ -405,14 +399,44 @@ static struct cn_frame *take_message(
 	if (buf.len == sizeof(uint32_t)) {
 		return take_word(t, l, b, buf.data);
 	}
-	f = fill(b, buf.data, buf.len);
-	return adopt(t, f) ? f : NULL;
+	return cn_rdma_rx_frame(t, b, buf);
+}
+
+static void receive_failed(struct cn_transport *t, const struct ibv_wc *wc)
+{
+	struct cn_rdma_link *l = cn_rdma_link_by_qpn(t, wc->qp_num);
+
+	if (wc->status == IBV_WC_WR_FLUSH_ERR) {
+		t->rdma.wc_flushed++;
+	} else {
+		report(t, wc, l);
+		t->rdma.wc_recv_errors++;
+	}
+	if (l != NULL) {
+		cn_rdma_link_fail(t, l);
+	} else if (wc->qp_num == t->port->ud_qpn) {
+		cn_rdma_sq_fail(t, &t->ud);
+	}
+}
+
+/** Marks the completion as looked at once nothing is left of it. @return frames */
+static CN_NOINLINE uint32_t take_bundle(
+	struct cn_transport *t, struct ibv_wc *wc, struct cn_frame **ret, uint32_t max)
+{
+	uint32_t n;
+
+	if (wc->status != IBV_WC_SUCCESS) {
+		receive_failed(t, wc);
+	}
+	if (cn_rdma_bundle_receive(t, wc, ret, max, &n)) {
+		wc->wr_id = CN_RDMA_WR_SEND;
+	}
+	return n;
 }
 
 static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc *wc)
 {
 	struct cn_rdma_buf *b;
-	struct cn_rdma_link *l;
 
 	if (t->port->shared) {
 		cn_assert(wc->wr_id < t->port->mem.n && t->srq_posted != 0);
@@ -430,18 +454,7 @@ static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc
 						     : take_message(t, wc, b);
 	}
 	cn_rdma_mem_give(&t->port->mem, b);
-	l = cn_rdma_link_by_qpn(t, wc->qp_num);
-	if (wc->status == IBV_WC_WR_FLUSH_ERR) {
-		t->rdma.wc_flushed++;
-	} else {
-		report(t, wc, l);
-		t->rdma.wc_recv_errors++;
-	}
-	if (l != NULL) {
-		cn_rdma_link_fail(t, l);
-	} else if (wc->qp_num == t->port->ud_qpn) {
-		cn_rdma_sq_fail(t, &t->ud);
-	}
+	receive_failed(t, wc);
 	return NULL;
 }
 
@@ -454,6 +467,10 @@ static uint32_t hand_out(struct cn_transport *t, struct cn_frame **ret, uint32_t
 		struct ibv_wc *wc = &t->wc[i];
 		struct cn_frame *f;
 		if (wc->wr_id == CN_RDMA_WR_SEND || (wc->qp_num == t->port->ud_qpn) != ud) {
+			continue;
+		}
+		if ((wc->wr_id & CN_RDMA_WR_BULK) != 0) {
+			n += take_bundle(t, wc, ret + n, max - n);
 			continue;
 		}
 		f = take_receive(t, wc);
@@ -497,6 +514,9 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	}
 	if (cn_rdma_rq_due(t)) {
 		cn_rdma_rq_refill(t);
+	}
+	if (!t->shut && t->port->mem.bulk.idle != 0) {
+		cn_rdma_bulk_mem_refill(t);
 	}
 	return n;
 }

@@ -89,6 +89,28 @@ static struct cn_frame *seal_piece(struct cn_transport *t, const struct cn_rdma_
 	return m;
 }
 
+static void name_sender(struct cn_transport *t, struct cn_rdma_header *h)
+{
+	while (t->sealer.epoch == 0) {
+		t->sealer.epoch = cn_crypto_random(t->keys->send);
+	}
+	h->from = t->conf.me;
+	h->epoch = t->sealer.epoch;
+}
+
+uint32_t cn_rdma_seal_into(struct cn_transport *t, const struct cn_frame *f,
+	struct cn_rdma_header h, enum cn_rdma_form form, uint8_t *ret)
+{
+	uint8_t *plain = ret + cn_crypto_head(t->keys->send);
+
+	name_sender(t, &h);
+	h.n_pieces = 1;
+	h.number = ++t->sealer.number[h.stream];
+	write_header(plain, &h);
+	cn_frame_copy(f, 0, plain + CN_RDMA_SEAL_HEADER, f->total);
+	return seal(t, form, plain, CN_RDMA_SEAL_HEADER + f->total);
+}
+
 struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_frame *f,
 	struct cn_rdma_header h, enum cn_rdma_form form, uint32_t max)
 {
@@ -97,11 +119,7 @@ struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_fram
 	struct cn_frame *first = NULL;
 	struct cn_frame **link = &first;
 
-	while (s->epoch == 0) {
-		s->epoch = cn_crypto_random(t->keys->send);
-	}
-	h.from = t->conf.me;
-	h.epoch = s->epoch;
+	name_sender(t, &h);
 	h.n_pieces = (uint8_t)((f->total + room - 1) / room);
 	for (h.piece = 0; h.piece < h.n_pieces; h.piece++) {
 		uint32_t off = h.piece * room;
@@ -178,7 +196,8 @@ enum cn_rdma_opened cn_rdma_seal_open(struct cn_transport *t, uint32_t from,
 	}
 	if (!read_header(buf, ret) || ret->from != from ||
 		(ret->to != CN_TO_ALL && ret->to != t->conf.me) ||
-		(form == CN_RDMA_GCM && ret->content != CN_RDMA_FRAME)) {
+		(form == CN_RDMA_GCM && ret->content != CN_RDMA_FRAME &&
+			ret->content != CN_RDMA_BUNDLED)) {
 		t->rdma.rx_drop_header++;
 		return CN_RDMA_DROPPED;
 	}

@@ -24,8 +24,9 @@
 /** What a sealed message carries. */
 enum cn_rdma_content {
 	CN_RDMA_FRAME,    /**< a frame, or a piece of one */
-	CN_RDMA_WORD,     /**< CN_RDMA_WORD_GROUP */
+	CN_RDMA_WORD,     /**< any but CN_RDMA_WORD_PIECES */
 	CN_RDMA_GREETING, /**< see rdma_auth.h */
+	CN_RDMA_BUNDLED,  /**< a direct datagram in a bundle (rdma_bundle.h) */
 	CN_RDMA_CONTENT_N
 };
 
@@ -41,6 +42,7 @@ enum cn_rdma_stream {
 	 * numbers apart.
 	 */
 	CN_RDMA_STREAM_DIRECT = CN_RDMA_STREAM_N,
+	CN_RDMA_STREAM_BUNDLED,
 	CN_RDMA_WINDOW_N
 };
 
@@ -101,6 +103,16 @@ static inline uint32_t cn_rdma_seal_overhead(const struct cn_keyring *keys)
  */
 CN_MUST_CHECK struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_frame *f,
 	struct cn_rdma_header h, enum cn_rdma_form form, uint32_t max);
+
+/**
+ * As cn_rdma_seal_frame(), as one message in the caller's memory.
+ *
+ * @param ret [f->total + cn_rdma_seal_overhead()]
+ * @return the message's length
+ * @role data
+ */
+uint32_t cn_rdma_seal_into(struct cn_transport *t, const struct cn_frame *f,
+	struct cn_rdma_header h, enum cn_rdma_form form, uint8_t *ret);
 
 /** Encrypts the pending messages together, which is faster than one by one. @role data */
 void cn_rdma_seal_finish(struct cn_transport *t);

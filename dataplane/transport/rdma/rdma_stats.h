@@ -15,6 +15,8 @@
 	X(tx_gcm, "messages encrypted with AES-GCM")                                          \
 	X(tx_rc, "frames sent over a connection")                                             \
 	X(tx_ud, "frames sent as a datagram to one node")                                     \
+	X(tx_bundles, "bundles of direct datagrams sent over a bulk connection")              \
+	X(tx_unbundled, "direct datagrams sent without a bulk connection")                    \
 	X(tx_inline, "pieces sent inside the work request")                                   \
 	X(tx_copied, "pieces sent as a copy")                                                 \
 	X(tx_signalled, "work requests whose completion was asked for")                       \
@@ -25,12 +27,14 @@
 	X(post_errors, "posts that the device refused")                                       \
 	X(rx_rc, "messages received over connections")                                        \
 	X(rx_ud, "datagrams received")                                                        \
+	X(rx_bundles, "bundles of direct datagrams received")                                 \
 	X(rx_gcm, "messages decrypted with AES-GCM")                                          \
 	X(rx_joined, "frames put together from pieces")                                       \
 	X(rx_drop_short, "datagrams or pieces too short to be one")                           \
 	X(rx_drop_source, "datagrams of nodes or addresses that are not configured")          \
 	X(rx_drop_stale, "pieces of a connection that has ended")                             \
 	X(rx_drop_long, "frames of pieces that are longer than a message may be")             \
+	X(rx_drop_bundle, "malformed parts of bundles")                                       \
 	X(rx_drop_auth, "messages that no key opens")                                         \
 	X(rx_drop_session, "AES-GCM messages whose key their sender has not announced here")  \
 	X(rx_drop_header, "sealed messages that are malformed, or for another node")          \
@@ -65,6 +69,8 @@ struct cn_rdma_stats {
 	X(cm_timeouts, "connections given up because the other node was silent")      \
 	X(cm_unauthentic, "connections whose peer did not prove that it has the key") \
 	X(cm_lost, "established connections that ended")                              \
+	X(bulk_attempts, "bulk connections begun")                                    \
+	X(bulk_timeouts, "bulk connections that the other node did not accept")       \
 	X(qp_failed, "queue pairs that the device refused")                           \
 	X(ah_failed, "address handles that the device refused")                       \
 	X(joins, "times the multicast group was joined")                              \
@@ -93,6 +99,7 @@ struct cn_rdma_cm_stats {
 	X(group, "1: data go to the multicast group")                              \
 	X(peers, "configured nodes besides this one")                              \
 	X(connected, "other nodes with a connection")                              \
+	X(bulk_connected, "other nodes with a bulk connection")                    \
 	X(srq_depth, "receive buffers that the device is to have")                 \
 	X(srq_posted, "receive buffers posted to the device")                      \
 	X(sq_depth, "work requests that a connection's send queue holds")          \

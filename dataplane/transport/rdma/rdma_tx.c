@@ -6,8 +6,9 @@
  * never have been. To one: over its connection, and as a datagram while there is none. What does
  * not fit a datagram goes over connections only, in as many pieces as the peer's buffers need.
  *
- * While data goes by multicast, a connection is the token's. So direct datagrams go as datagrams,
- * in the data's class, to each node that hears the group.
+ * Direct datagrams go over a bulk connection (rdma_bulk.h). Without one they go as datagrams, in
+ * the data's class, to each node that hears the group, since the connection is the token's. But
+ * while they may be too long for that, all take the connection, which keeps their order.
  *
  * A node whose send queue is full has not acknowledged a whole window. It loses the frame, as on a
  * wire, so that it holds up nobody else.
@@ -20,6 +21,8 @@
 #include "dataplane/transport/rdma/rdma_io.h"
 
 #include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_bulk.h"
+#include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
@@ -257,7 +260,7 @@ bool cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *d
 	return sent;
 }
 
-static bool send_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word)
+bool cn_rdma_tx_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word)
 {
 	uint32_t bytes = htonl(word);
 
@@ -281,10 +284,13 @@ void cn_rdma_tx_group(struct cn_transport *t)
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		struct cn_rdma_link *l = t->peer[i].link;
 		enum cn_rdma_hears hear = hears(t, &t->peer[i]);
+		if (l != NULL && l->bulk.owed != 0) {
+			cn_rdma_bulk_send_words(t, l);
+		}
 		if (l == NULL || l->told == hear) {
 			continue;
 		}
-		if (send_word(t, l, CN_RDMA_WORD_GROUP | (uint32_t)hear)) {
+		if (cn_rdma_tx_word(t, l, CN_RDMA_WORD_GROUP | (uint32_t)hear)) {
 			l->told = hear;
 		} else {
 			t->untold = true; /* later, then */
@@ -473,9 +479,8 @@ static uint32_t direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q
 static bool leaves_connection(
 	const struct cn_transport *t, const struct cn_frame *f, const struct cn_rdma_peer *p)
 {
-	return p->link != NULL && p->link->direct_ah != NULL && p->in_group &&
-	       datagram_len(t, f) <= CN_MIN(p->mtu, t->face.mtu) &&
-	       cn_packet_classify(f->data, f->len) == CN_CLASS_DIRECT;
+	return p->link != NULL && p->link->direct_ah != NULL && p->in_group && !t->all_bulk &&
+	       datagram_len(t, f) <= CN_MIN(p->mtu, t->face.mtu) && cn_vital_is_direct(f);
 }
 
 /** Completions of the last few short sends are not asked for. */
@@ -490,12 +495,16 @@ static bool others_wait(struct cn_transport *t, const struct cn_rdma_peer *full)
 	bool any = false;
 
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
-		if (p != full && p->link != NULL && p->link->has_sent_direct) {
-			if (is_direct_idle(&p->link->sq)) {
-				return false;
-			}
-			any = true;
+		const struct cn_rdma_link *bulk;
+
+		if (p == full || p->link == NULL || p->link->bulk.state == CN_RDMA_BULK_NONE) {
+			continue;
 		}
+		bulk = cn_rdma_bulk_of(p->link);
+		if (bulk != NULL ? cn_rdma_bundle_is_idle(bulk) : is_direct_idle(&p->link->sq)) {
+			return false;
+		}
+		any = true;
 	}
 	return any;
 }
@@ -506,7 +515,13 @@ static struct cn_room room_now(
 	struct cn_rdma_sq *q = &p->link->sq;
 	uint32_t need = 0;
 	bool datagrams = false;
+	enum cn_rdma_bundling bundling = cn_rdma_bundle_room(t, b, p->link);
 
+	if (bundling != CN_RDMA_UNBUNDLED) {
+		return bundling == CN_RDMA_BUNDLES_FIT
+			       ? (struct cn_room){.n = b->n}
+			       : (struct cn_room){.device = others_wait(t, p)};
+	}
 	for (uint32_t i = 0; i < b->n; i++) {
 		if (leaves_connection(t, b->frame[i], p)) {
 			datagrams = true;
@@ -554,9 +569,7 @@ static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rd
 	if (direct_budget(t, q) == 0) {
 		return;
 	}
-	if (p->link != NULL) {
-		p->link->has_sent_direct = true;
-	}
+	t->rdma.tx_unbundled += cn_vital_is_direct(o->frame);
 	o->has_data_class = as_datagram;
 	o->form = cn_rdma_auth_form(t, p);
 	is_queued = as_datagram ? send_datagram(t, o, p->link->direct_ah, p->ud_qpn, RDMA_UDP_QKEY)
@@ -571,16 +584,21 @@ static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rd
 uint32_t cn_rdma_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 {
 	uint64_t before = t->stats.tx_frames;
+	bool bundled[CN_NODES_MAX];
 
+	if (!t->up) {
+		return 0;
+	}
 	cn_rdma_auth_update_sessions(t);
-	for (uint32_t k = 0; k < b->n && t->up; k++) {
+	cn_rdma_bundle_send(t, b, bundled);
+	for (uint32_t k = 0; k < b->n; k++) {
 		struct outgoing o = {
 			.frame = b->frame[k], .to = b->n_to == 1 ? b->to[0] : CN_TO_ALL};
 
 		for (uint32_t i = 0; i < b->n_to; i++) {
 			struct cn_rdma_peer *p = cn_rdma_link_peer(t, b->to[i]);
 
-			if (p != NULL) {
+			if (p != NULL && !(bundled[i] && cn_vital_is_direct(o.frame))) {
 				send_direct(t, &o, p);
 			}
 		}

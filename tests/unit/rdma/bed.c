@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "dataplane/totem/wire.h"
+#include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
@@ -225,6 +226,23 @@ struct cn_frame *bed_direct(uint32_t node, uint32_t len, uint8_t value)
 	return f;
 }
 
+void bed_connect_bulk(void)
+{
+	struct cn_transport *t = bed[0].t;
+
+	for (uint32_t i = 0; i < t->n_peers; i++) {
+		for (uint32_t k = 0;
+			t->peer[i].link == NULL || cn_rdma_bulk_of(t->peer[i].link) == NULL; k++) {
+			assert_true(k < 10000);
+			if (t->peer[i].link != NULL) {
+				cn_rdma_bulk_want(t, t->peer[i].link);
+			}
+			bed_turn(1);
+		}
+	}
+	bed_turn(2);
+}
+
 void bed_expect(uint32_t node, uint32_t len, uint8_t value)
 {
 	struct bed_node *b = &bed[node - 1];
@@ -257,6 +275,11 @@ void bed_nothing_leaked(uint32_t node)
 	}
 	assert_int_equal(n_given, t->port->mem.n_free);
 	assert_int_equal(t->port->mem.n_free + t->srq_posted + t->rq_posted, t->port->mem.n);
+	for (uint32_t i = 0; i < CN_RDMA_BULK_RECEIVES; i++) {
+		const struct cn_rdma_buf *b = &t->port->mem.bulk.receive[i];
+
+		assert_int_equal(b->holds, b->queue == CN_RDMA_RQ_PORT);
+	}
 }
 
 uint32_t bed_connected(uint32_t node)

@@ -63,6 +63,8 @@ void bed_turn(uint32_t turns);
 uint32_t bed_send(uint32_t from, uint32_t to, uint32_t len, uint8_t value);
 /** @return a direct datagram from a node's pool: len bytes, of a value behind the header */
 struct cn_frame *bed_direct(uint32_t node, uint32_t len, uint8_t value);
+/** Has node 1 ask for a bulk connection to each other node, and waits for them. */
+void bed_connect_bulk(void);
 /** Gives back what a node has received. */
 void bed_clear(uint32_t node);
 /** Asserts that node has received exactly one frame, of len bytes of value; gives it back. */

@@ -22,6 +22,17 @@ struct host fabric_hosts[FABRIC_HOSTS];
 struct fake_qp *fabric_qps[QPS];
 const struct family *fabric_family = &families[FAMILY_RXE];
 
+/** By key; NULL: free. */
+static struct ibv_mr *regions[4 * FABRIC_HOSTS];
+
+bool fabric_is_registered(const struct ibv_sge *sge)
+{
+	const struct ibv_mr *mr = sge->lkey < CN_ARRAY_LEN(regions) ? regions[sge->lkey] : NULL;
+
+	return mr != NULL && sge->addr >= (uintptr_t)mr->addr &&
+	       sge->addr + sge->length <= (uintptr_t)mr->addr + mr->length;
+}
+
 bool fabric_fails(enum fabric_call call)
 {
 	if (fabric.fail[call] == 0) {
@@ -202,7 +213,11 @@ static struct ibv_mr *mr_open(struct ibv_pd *pd, void *mem, size_t len, unsigned
 	}
 	mr = fabric_fails(FABRIC_MR) ? NULL : fabric_make(sizeof *mr);
 	if (mr != NULL) {
-		*mr = (struct ibv_mr){.pd = pd, .addr = mem, .length = len, .lkey = 7};
+		*mr = (struct ibv_mr){.pd = pd, .addr = mem, .length = len};
+		while (regions[mr->lkey] != NULL) {
+			mr->lkey++;
+		}
+		regions[mr->lkey] = mr;
 		fabric.last_access = access;
 	}
 	return mr;
@@ -210,6 +225,7 @@ static struct ibv_mr *mr_open(struct ibv_pd *pd, void *mem, size_t len, unsigned
 
 static int mr_close(struct ibv_mr *mr)
 {
+	regions[mr->lkey] = NULL;
 	fabric_drop(mr);
 	return 0;
 }
@@ -558,6 +574,29 @@ void fabric_inject_rc(uint32_t host, const void *data, uint32_t len)
 	inject(first_qp(host, IBV_QPT_RC), host, data, len, false, 0);
 }
 
+/** A bulk connection does not receive from the queue that datagrams do. */
+static struct fake_qp *first_bulk(uint32_t host)
+{
+	const struct fake_srq *shared = first_qp(host, IBV_QPT_UD)->srq;
+	struct fake_qp **q = fabric_qps;
+
+	while (*q == NULL || (*q)->host != host || (*q)->srq == shared) {
+		q++;
+		cn_assert(q < fabric_qps + QPS);
+	}
+	return *q;
+}
+
+void fabric_inject_bulk(uint32_t host, const void *data, uint32_t len)
+{
+	inject(first_bulk(host), host, data, len, false, 0);
+}
+
+void fabric_break_bulk(uint32_t host)
+{
+	fabric_fail_qp(first_bulk(host), IBV_WC_RETRY_EXC_ERR);
+}
+
 void fabric_half_receive(uint32_t host, enum ibv_qp_type type)
 {
 	struct fake_qp *q = first_qp(host, type);
@@ -654,6 +693,7 @@ void fabric_reset(void)
 	fabric_wire_fill(&fabric_verbs);
 	memset(&fabric, 0, sizeof fabric);
 	memset(fabric_hosts, 0, sizeof fabric_hosts);
+	memset(regions, 0, sizeof regions);
 	memset(fabric_qps, 0, sizeof fabric_qps);
 	for (uint32_t i = 0; i < FABRIC_HOSTS; i++) {
 		fabric_hosts[i].context.device = &fabric_hosts[i].device;

@@ -67,6 +67,7 @@ struct fabric {
 	bool infiniband;     /**< ports are InfiniBand, and need a global header in every address */
 	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
 	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */
+	bool no_bulk_flag;   /**< or as 0.5.0 does */
 	bool no_relaxed_ordering; /**< memory with that flag is refused */
 	bool must_loop_back;  /**< so is IBV_QP_CREATE_BLOCK_SELF_MCAST_LB, as without hardware */
 	unsigned last_access; /**< flags of the last memory that was registered */
@@ -81,6 +82,7 @@ struct fabric {
 	uint32_t inline_max;            /**< longest that queue pairs grant; 0: the family's */
 	enum ibv_mtu mtu[FABRIC_HOSTS]; /**< 0: 1024 */
 	uint32_t n_open;                /**< objects that are open */
+	uint32_t n_requests;            /**< sends that were posted */
 	uint32_t n_armed;               /**< calls that arm a completion queue */
 	/** Sees each message that a host receives, and may change it; or NULL. */
 	void (*tap)(uint32_t host, bool datagram, uint8_t *data, uint32_t len);
@@ -121,6 +123,10 @@ void fabric_inject(
 	uint32_t from, uint32_t host, const void *data, uint32_t len, bool has_imm, uint32_t imm);
 /** A message on the first connection of a host, as if its peer had sent it. */
 void fabric_inject_rc(uint32_t host, const void *data, uint32_t len);
+/** The same on its first bulk connection. */
+void fabric_inject_bulk(uint32_t host, const void *data, uint32_t len);
+/** The first bulk connection of a host fails with what it had to send. */
+void fabric_break_bulk(uint32_t host);
 /** A completion of a receive that failed, on the first connection of a host. */
 void fabric_bad_receive(uint32_t host, enum ibv_wc_status status);
 /** Asks a host for a connection with this private data. */

@@ -4,6 +4,7 @@
  */
 #include "tests/unit/rdma/fabric_parts.h"
 
+#include "dataplane/transport/rdma/rdma_hello.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
 
@@ -58,6 +59,9 @@ static void event(struct fake_id *id, enum rdma_cm_event_type type, const void *
 		memcpy(e->data, data, len);
 		if (fabric.no_hello_flags && len > 24) {
 			memset(e->data + 24, 0, len - 24u);
+		}
+		if (fabric.no_bulk_flag) {
+			e->data[27] &= (uint8_t)~CN_RDMA_HELLO_BULK;
 		}
 		e->ev.param.conn.private_data = e->data;
 		e->ev.param.conn.private_data_len = len;

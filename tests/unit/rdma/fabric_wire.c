@@ -288,6 +288,9 @@ static int do_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr
 			.from_qpn = qp->qp_num,
 			.len = wr->sg_list->length};
 		cn_assert((wr->send_flags & IBV_SEND_INLINE) == 0 || p->len <= q->inline_max);
+		cn_assert((wr->send_flags & IBV_SEND_INLINE) != 0 ||
+			  fabric_is_registered(wr->sg_list));
+		fabric.n_requests++;
 		memcpy(p->data, (const void *)(uintptr_t)wr->sg_list->addr, p->len); // NOLINT
 		if (qp->qp_type == IBV_QPT_UD) {
 			p->ah = CN_CONTAINER_OF(wr->wr.ud.ah, struct fake_ah, ah);
@@ -317,7 +320,7 @@ static int do_recv(struct ibv_srq *srq, struct ibv_recv_wr *wr, struct ibv_recv_
 			*bad = wr;
 			return errno;
 		}
-		cn_assert(s->n < s->cap);
+		cn_assert(s->n < s->cap && fabric_is_registered(wr->sg_list));
 		s->id[s->n] = wr->wr_id;
 		s->sge[s->n++] = *wr->sg_list;
 	}

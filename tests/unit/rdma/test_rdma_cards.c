@@ -354,6 +354,7 @@ static void direct__multicast__in_the_class_of_data_unless_the_peer_is_old(void 
 		bed_conf.control_traffic_class = 192;
 		bed_conf.control_service_level = 6;
 		fabric.no_hello_flags = turn == 3;
+		fabric.no_bulk_flag = true;
 		if (turn >= 2) {
 			bed_share_key(1);
 		}
@@ -374,6 +375,7 @@ static void direct__catch_up_fills_the_queue__tokens_do_not_wait(void **state)
 	uint32_t head;
 
 	(void)state;
+	fabric.no_bulk_flag = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	connection = &bed[0].t->peer[0].link->sq;
 	head = connection->head;
@@ -393,6 +395,7 @@ static void direct__group_is_not_forwarded__does_not_hide_that(void **state)
 {
 	(void)state;
 	fabric.deaf[1] = true;
+	fabric.no_bulk_flag = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	for (uint32_t i = 0; i < 2; i++) {
 		assert_int_equal(bed_ops->check(bed[1].t, false), CN_LINK_UP);
@@ -413,6 +416,7 @@ static void direct__slow_link__has_room_for_what_it_takes_and_again_later(void *
 		struct cn_room room;
 
 		bed_reset();
+		fabric.no_bulk_flag = true;
 		bed_form(3, turn == 0 ? CN_RDMA_DATA_MULTICAST : CN_RDMA_DATA_RC);
 		b.frame[0] = bed_direct(1, 700, 1);
 		for (uint32_t i = 1; i < b.n; i++) {

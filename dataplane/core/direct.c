@@ -74,6 +74,9 @@ static uint32_t room_for(struct cn_core *c, const struct cn_burst *b, uint32_t n
 	}
 	if (!room.device) {
 		f->own_since = cn_ns_min(f->own_since, c->now);
+	} else if (room.mark != f->mark) {
+		f->mark = room.mark;
+		f->since = c->now;
 	}
 	return c->now - f->since >= CN_CORE_DEVICE_WAIT ||
 			       c->now - cn_ns_min(f->own_since, c->now) >= CN_CORE_NODE_WAIT

@@ -41,7 +41,8 @@ struct cn_core_bursts {
 	/** [n_full] Nodes for which there has been no room, and since when. */
 	struct cn_core_full {
 		uint32_t node;
-		cn_ns since;
+		uint32_t mark;   /**< of struct cn_room */
+		cn_ns since;     /**< that has not changed */
 		cn_ns own_since; /**< for a cause other than the device; CN_NEVER: none */
 	} full[CN_NODES_MAX];
 };

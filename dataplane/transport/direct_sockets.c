@@ -133,7 +133,7 @@ struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct 
 	for (uint32_t i = 0; i < s->n && device; i++) {
 		device = i == at || is_busy(s, i);
 	}
-	return (struct cn_room){.device = device};
+	return (struct cn_room){.device = device, .mark = s->open[at].credit};
 }
 
 /** @return how many of d[n] one send can carry: only its last segment may be shorter */

@@ -36,8 +36,9 @@ struct cn_burst {
 
 /** How much of a burst the queue to one of its nodes takes now. */
 struct cn_room {
-	uint32_t n;  /**< frames, from the first on. A node's own queue takes all or none */
-	bool device; /**< the rest waits for the device, not for this node: others wait as well */
+	uint32_t n;    /**< frames, from the first on. A node's own queue takes all or none */
+	bool device;   /**< the rest waits for the device, not for this node: others wait as well */
+	uint32_t mark; /**< with `device` and no room: it changes while the queue drains */
 };
 
 /** @return the room in a queue of all nodes, which has so many packets free. @role any */

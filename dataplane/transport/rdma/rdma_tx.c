@@ -509,6 +509,12 @@ static bool others_wait(struct cn_transport *t, const struct cn_rdma_peer *full)
 	return any;
 }
 
+static struct cn_room no_room(
+	struct cn_transport *t, const struct cn_rdma_peer *p, const struct cn_rdma_sq *q)
+{
+	return (struct cn_room){.device = others_wait(t, p), .mark = q->tail};
+}
+
 static struct cn_room room_now(
 	struct cn_transport *t, const struct cn_burst *b, struct cn_rdma_peer *p)
 {
@@ -518,9 +524,8 @@ static struct cn_room room_now(
 	enum cn_rdma_bundling bundling = cn_rdma_bundle_room(t, b, p->link);
 
 	if (bundling != CN_RDMA_UNBUNDLED) {
-		return bundling == CN_RDMA_BUNDLES_FIT
-			       ? (struct cn_room){.n = b->n}
-			       : (struct cn_room){.device = others_wait(t, p)};
+		return bundling == CN_RDMA_BUNDLES_FIT ? (struct cn_room){.n = b->n}
+						       : no_room(t, p, &p->link->bulk.link->sq);
 	}
 	for (uint32_t i = 0; i < b->n; i++) {
 		if (leaves_connection(t, b->frame[i], p)) {
@@ -533,7 +538,7 @@ static struct cn_room room_now(
 		}
 	}
 	if (need != 0 && !is_direct_idle(q) && direct_budget(t, q) < need + CN_BURST_SPARE) {
-		return (struct cn_room){.device = others_wait(t, p)};
+		return no_room(t, p, q);
 	}
 	if (datagrams && !t->ud.failed) {
 		struct cn_room room = cn_room_shared(direct_budget(t, &t->ud), b->n_to);

@@ -20,13 +20,15 @@ static struct queue {
 	uint32_t next; /**< the least number that the next datagram may have */
 } queue[4];
 static bool shared;
+static uint32_t mark;
 static uint32_t number;
 
 static struct cn_room room(struct cn_transport *t, const struct cn_burst *b, uint32_t to)
 {
 	(void)t;
-	return (struct cn_room){
-		.n = shared || queue[to].free >= b->n ? queue[to].free : 0, .device = shared};
+	return (struct cn_room){.n = shared || queue[to].free >= b->n ? queue[to].free : 0,
+		.device = shared,
+		.mark = mark};
 }
 
 static uint32_t transmit(struct cn_transport *t, const struct cn_burst *b)
@@ -129,6 +131,9 @@ static void device_takes_nothing__clients_go_on_in_the_end(void **state)
 	(void)state;
 	shared = true;
 	assert_int_equal(offer(10, both, 2), 10);
+	for (mark = 1; mark < 3; mark++) {
+		world_run(&w, CN_CORE_DEVICE_WAIT - CN_MS(1)); /* it drains, if slowly */
+	}
 	world_run(&w, CN_CORE_DEVICE_WAIT - CN_MS(1));
 	assert_false(cn_core_direct_has_room(w.core));
 	world_run(&w, CN_MS(2));

@@ -735,27 +735,6 @@ static void open__token_cannot_be_told_apart__one_queue_and_a_remark(void **stat
 	assert_int_equal(cn_ethdev_socket(t->port[0].conf), rte_eth_dev_socket_id(t->port[0].id));
 }
 
-static void direct_room__device_takes_nothing__all_that_had_room_is_queued(void **state)
-{
-	struct cn_dpdk_port *port = &t->port[0];
-	eth_tx_burst_t burst = rte_eth_fp_ops[port->id].tx_pkt_burst;
-	struct cn_burst b = {.n = 1,
-		.frame = {cn_pool_alloc(t->conf.pool, 100, CN_POOL_NORMAL)},
-		.n_to = 1,
-		.to = {2}};
-
-	(void)state;
-	rte_eth_fp_ops[port->id].tx_pkt_burst = take_nothing;
-	while (ops->direct_room(t, &b, 2).n != 0) {
-		assert_int_equal(ops->tx_direct(t, &b), 1);
-	}
-	assert_true(ops->direct_room(t, &b, 2).device && port->n_txq > CN_DPDK_TXQ / 4);
-	cn_nic_tx_give_up(port);
-	rte_eth_fp_ops[port->id].tx_pkt_burst = burst;
-	assert_int_not_equal(ops->direct_room(t, &b, 2).n, 0);
-	cn_pool_put(t->conf.pool, b.frame[0]);
-}
-
 /** The last one: a device that is stuck takes nothing, and its queue has no room for a farewell. */
 static void close__queue_full__nothing_behind_it(void **state)
 {
@@ -797,7 +776,6 @@ int main(void)
 		cmocka_unit_test(page__counters__named_and_published),
 		cmocka_unit_test(discard__what_waits__thrown_away),
 		cmocka_unit_test(open__token_cannot_be_told_apart__one_queue_and_a_remark),
-		cmocka_unit_test(direct_room__device_takes_nothing__all_that_had_room_is_queued),
 		cmocka_unit_test(close__queue_full__nothing_behind_it),
 	};
 

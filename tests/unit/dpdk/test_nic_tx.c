@@ -108,11 +108,36 @@ static int close_port(void **state)
 	return 0;
 }
 
+static void direct_room__device_is_full__none_until_it_has_sent(void **state)
+{
+	struct cn_burst b = {.n = 1,
+		.frame = {cn_pool_alloc(one.pool, 100, CN_POOL_NORMAL)},
+		.n_to = 1,
+		.to = {2}};
+	struct rte_mbuf *m;
+	uint32_t n = 0;
+
+	(void)state;
+	set_nodes(2);
+	for (; one.ops->direct_room(one.t, &b, 2).n != 0; n++) {
+		assert_int_equal(one.ops->tx_direct(one.t, &b), 1);
+	}
+	assert_true(one.ops->direct_room(one.t, &b, 2).device);
+	assert_true(cn_nic_tx_room(&one.t->port[0]) >= CN_DPDK_TXQ / 2);
+	for (; n != 0; n--) {
+		assert_int_equal(rte_eth_rx_burst(one.t->port[0].id, 0, &m, 1), 1);
+		rte_pktmbuf_free(m);
+		assert_int_not_equal(one.ops->direct_room(one.t, &b, 2).n, 0);
+	}
+	cn_pool_put(one.pool, b.frame[0]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(tx__one_destination__in_place_and_a_retransmit_as_a_copy),
 		cmocka_unit_test(tx__long_frame_and_several_destinations__by_reference),
+		cmocka_unit_test(direct_room__device_is_full__none_until_it_has_sent),
 	};
 
 	return cmocka_run_group_tests(tests, open_port, close_port);

@@ -9,36 +9,9 @@
 
 _Static_assert(CN_RDMA_BULK_RECEIVES == 64, "a bit of `idle` for each");
 
-static void carve(struct cn_arena *a, struct cn_rdma_buf *b, uint32_t n, uint32_t size)
+/** @return NULL: the device can have bulk connections */
+static const char *device_lack(const struct cn_rdma_port *p)
 {
-	for (uint32_t i = 0; i < n; i++) {
-		b[i].frame = (struct cn_frame){.buf = cn_arena_carve(a, size, CN_CACHE_LINE),
-			.cap = size,
-			.idx = i,
-			.home = CN_PLANE_DATA};
-	}
-}
-
-static bool allocate(struct cn_rdma_bulk_mem *m)
-{
-	size_t size = (size_t)CN_RDMA_BLOCKS * CN_RDMA_BLOCK +
-		      (size_t)CN_RDMA_BULK_RECEIVES * CN_RDMA_BUNDLE_MAX;
-
-	if (cn_arena_open(size, CN_HUGEPAGES_NO, &m->arena) != 0) {
-		return false;
-	}
-	carve(m->arena, m->block, CN_RDMA_BLOCKS, CN_RDMA_BLOCK);
-	carve(m->arena, m->receive, CN_RDMA_BULK_RECEIVES, CN_RDMA_BUNDLE_MAX);
-	m->idle = UINT64_MAX;
-	return true;
-}
-
-/** @return what is lacking; NULL: nothing */
-static const char *try_open(struct cn_rdma_port *p)
-{
-	struct ibv_srq_init_attr a = {.attr = {.max_wr = CN_RDMA_BULK_RECEIVES, .max_sge = 1}};
-	struct cn_rdma_bulk_mem *m = &p->mem.bulk;
-
 	if (p->iwarp) {
 		return "iWARP does not allow one";
 	}
@@ -49,7 +22,43 @@ static const char *try_open(struct cn_rdma_port *p)
 	if (p->sq_depth / 2 < CN_RDMA_BULK_RECEIVES) {
 		return "the device's queues are too short";
 	}
-	if (m->arena != NULL || allocate(m)) {
+	return NULL;
+}
+
+static void carve(struct cn_arena *a, struct cn_rdma_buf *b, uint32_t n, uint32_t size)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		b[i].frame = (struct cn_frame){.buf = cn_arena_carve(a, size, CN_CACHE_LINE),
+			.cap = size,
+			.idx = i,
+			.home = CN_PLANE_DATA};
+	}
+}
+
+void cn_rdma_bulk_mem_allocate(struct cn_rdma_port *p)
+{
+	struct cn_rdma_bulk_mem *m = &p->mem.bulk;
+	size_t size = (size_t)CN_RDMA_BLOCKS * CN_RDMA_BLOCK +
+		      (size_t)CN_RDMA_BULK_RECEIVES * CN_RDMA_BUNDLE_MAX;
+
+	if (device_lack(p) != NULL || cn_arena_open(size, CN_HUGEPAGES_NO, &m->arena) != 0) {
+		return;
+	}
+	carve(m->arena, m->block, CN_RDMA_BLOCKS, CN_RDMA_BLOCK);
+	carve(m->arena, m->receive, CN_RDMA_BULK_RECEIVES, CN_RDMA_BUNDLE_MAX);
+	m->idle = UINT64_MAX;
+}
+
+/** @return what is lacking; NULL: nothing */
+static const char *try_open(struct cn_rdma_port *p)
+{
+	struct ibv_srq_init_attr a = {.attr = {.max_wr = CN_RDMA_BULK_RECEIVES, .max_sge = 1}};
+	struct cn_rdma_bulk_mem *m = &p->mem.bulk;
+
+	if (device_lack(p) != NULL) {
+		return device_lack(p);
+	}
+	if (m->arena != NULL) {
 		p->bulk_mr = cn_rdma_mem_region(p, m->arena);
 	}
 	if (p->bulk_mr == NULL) {

@@ -12,7 +12,9 @@
 
 #include "dataplane/transport/rdma/rdma.h"
 
-/** Allocates what is missing, registers it and makes the queue; or sets bulk_lack. @role helper */
+/** Allocates the memory, if the device can use it and the host has it. @role control */
+void cn_rdma_bulk_mem_allocate(struct cn_rdma_port *p);
+/** Registers it and makes the queue; or sets bulk_lack. @role helper */
 void cn_rdma_bulk_mem_open(struct cn_rdma_port *p);
 /** Closes the queue and the registration; the memory stays. @role helper */
 void cn_rdma_bulk_mem_shut(struct cn_rdma_port *p);

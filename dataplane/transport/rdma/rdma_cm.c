@@ -509,7 +509,6 @@ static void close_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	note(m, CN_RDMA_NOTE_GONE, l);
 }
 
-// NOLINTNEXTLINE(readability-function-size): a case for each kind
 static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct cn_rdma_note n;
@@ -517,7 +516,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	if (!cn_rdma_note_take(&m->t->to_cm, &n)) {
 		return false;
 	}
-	switch (n.kind) {
+	switch ((int)n.kind) {
 	case CN_RDMA_NOTE_RETIRED:
 		cn_rdma_ah_close(m->port, n.p);
 		break;
@@ -566,25 +565,8 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	case CN_RDMA_NOTE_LEFT:
 		cn_rdma_repair_left(m, now);
 		break;
-	case CN_RDMA_NOTE_FILL:
-	case CN_RDMA_NOTE_RETIRE:
-	case CN_RDMA_NOTE_KNOWN:
-	case CN_RDMA_NOTE_UP:
-	case CN_RDMA_NOTE_LOST:
-	case CN_RDMA_NOTE_CLOSED:
-	case CN_RDMA_NOTE_REPLACED:
-	case CN_RDMA_NOTE_STOPPED:
-	case CN_RDMA_NOTE_GONE:
-	case CN_RDMA_NOTE_GROUP:
-	case CN_RDMA_NOTE_HALTED:
-	case CN_RDMA_NOTE_REVIVED:
-	case CN_RDMA_NOTE_PORT:
-	case CN_RDMA_NOTE_TAKEN:
-	case CN_RDMA_NOTE_SHUT:
-	case CN_RDMA_NOTE_OPENED:
-	case CN_RDMA_NOTE_ADDRESS:
 	default:
-		cn_assert(false); /* those go the other way */
+		cn_assert(false); /* the others go the other way */
 	}
 	return true;
 }

@@ -386,7 +386,7 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 {
 	struct cn_rdma_link *l = n->p;
 
-	switch (n->kind) {
+	switch ((int)n->kind) {
 	case CN_RDMA_NOTE_FILL:
 		take_fill(t, l);
 		break;
@@ -438,24 +438,8 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 	case CN_RDMA_NOTE_RETIRE:
 		cn_rdma_ah_retire(t, n->p, n->ah);
 		break;
-	case CN_RDMA_NOTE_RETIRED:
-	case CN_RDMA_NOTE_ERROR:
-	case CN_RDMA_NOTE_BULK_ERROR:
-	case CN_RDMA_NOTE_BULK_WANTED:
-	case CN_RDMA_NOTE_BULK_START:
-	case CN_RDMA_NOTE_USED:
-	case CN_RDMA_NOTE_FILLED:
-	case CN_RDMA_NOTE_PROVEN:
-	case CN_RDMA_NOTE_STOP:
-	case CN_RDMA_NOTE_CLOSE:
-	case CN_RDMA_NOTE_FREE:
-	case CN_RDMA_NOTE_HALT:
-	case CN_RDMA_NOTE_REVIVE:
-	case CN_RDMA_NOTE_PEERS:
-	case CN_RDMA_NOTE_HEARD:
-	case CN_RDMA_NOTE_LEFT:
 	default:
-		cn_assert(false); /* those go the other way */
+		cn_assert(false); /* the others go the other way */
 	}
 }
 

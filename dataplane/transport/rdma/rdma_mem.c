@@ -130,6 +130,7 @@ int cn_rdma_mem_open(
 		cn_rdma_mem_close(port);
 		return rc;
 	}
+	cn_rdma_bulk_mem_allocate(port);
 	pool->source = &m->source;
 	return 0;
 }

@@ -16,7 +16,7 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p);
 
 /** State of a peer on the page. */
 enum cn_rdma_page_peer {
-	CN_RDMA_PAGE_UNKNOWN,  /**< never connected */
+	CN_RDMA_PAGE_UNKNOWN,  /**< never connected, or our port is down */
 	CN_RDMA_PAGE_DATAGRAM, /**< not connected; reached by datagram */
 	CN_RDMA_PAGE_CONNECTED
 };

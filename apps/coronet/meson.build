@@ -3,7 +3,7 @@ coronet_cmd_conf = files('setup/cmd_conf.c')
 coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
   'doctor/doctor_large.c', 'doctor/doctor_latency.c', 'doctor/doctor_links.c',
-  'doctor/doctor_frames.c', 'doctor/doctor_patience.c',
+  'doctor/doctor_frames.c', 'doctor/doctor_patience.c', 'doctor/doctor_rdma.c',
   'doctor/doctor_realtime.c', 'doctor/doctor_xdp.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')

@@ -7,6 +7,7 @@
 #include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_links.h"
 #include "apps/coronet/doctor/doctor_patience.h"
+#include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
@@ -92,21 +93,24 @@ static void fill_addresses(const struct cn_conf *c, struct cn_doctor_patient *p)
 
 static int examine(const struct cn_conf *c)
 {
+	struct cn_doctor_rdma rdma;
 	struct cn_doctor_patient p = {.root = "",
-		.rdma = c->totem.transport == CN_CONF_RDMA,
 		.sched_rr = c->system.sched_rr,
 		.exclusive = c->totem.poll_core_exclusive,
 		.token_ms = c->detector.lease_ms != 0 ? c->detector.lease_ms : c->totem.silence_ms,
-		.n_nodes = (uint32_t)c->n_nodes,
-		.rdma_device = c->rdma.device};
+		.n_nodes = (uint32_t)c->n_nodes};
 	char names[CN_DOCTOR_CORES][40];
 
+	if (c->totem.transport == CN_CONF_RDMA) {
+		rdma = cn_doctor_rdma_of(c);
+		p.rdma = &rdma;
+	}
 	if (c->totem.transport == CN_CONF_DPDK) {
 		fill_dpdk(c, &p, names);
 	} else {
 		p.core[p.n_cores++] = (struct cn_doctor_core){
 			.cpu = c->totem.poll_core, .spins = c->totem.idle != CN_CONF_BLOCK};
-		p.sockets = p.rdma ? CN_DOCTOR_SOCKETS_NONE : probe_sockets();
+		p.sockets = p.rdma != NULL ? CN_DOCTOR_SOCKETS_NONE : probe_sockets();
 		fill_addresses(c, &p);
 	}
 	if (c->ipc.hugepages == CN_CONF_HUGEPAGES_YES) {

@@ -8,6 +8,7 @@
 #include "apps/coronet/doctor/doctor_hugepages.h"
 #include "apps/coronet/doctor/doctor_large.h"
 #include "apps/coronet/doctor/doctor_latency.h"
+#include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_realtime.h"
 
 #include <ctype.h>
@@ -17,11 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CPU_DIR  "/sys/devices/system/cpu"
-#define RDMA_DIR "/sys/class/infiniband"
-#define DEV_DIR  "/dev/infiniband"
-/** Memory that a port locks with the usual settings, and some more [bytes]. */
-#define LOCKED_MIN (32u << 20)
+#define CPU_DIR "/sys/devices/system/cpu"
 /** Interrupts that are named in a finding. */
 #define IRQS_NAMED 4u
 
@@ -159,147 +156,6 @@ static void siblings(struct cn_doctor *x, uint32_t cpu)
 	cn_doctor_say(x, true, "CPU %u: has its core to itself", cpu);
 }
 
-/* RDMA. */
-
-/** Names of a folder that begin so. @return how many; the last is in name [CN_DOCTOR_PATH] */
-static uint32_t list_names(
-	const struct cn_doctor *x, const char *rel, const char *begin, char *name)
-{
-	char path[CN_DOCTOR_PATH];
-	uint32_t n = 0;
-	struct dirent *e;
-	DIR *d;
-
-	(void)snprintf(path, sizeof path, "%s%s", x->p->root, rel);
-	d = opendir(path);
-	while (d != NULL && (e = readdir(d)) != NULL) {
-		if (e->d_name[0] != '.' && strncmp(e->d_name, begin, strlen(begin)) == 0) {
-			(void)snprintf(name, CN_DOCTOR_PATH, "%s", e->d_name);
-			n++;
-		}
-	}
-	if (d != NULL) {
-		(void)closedir(d);
-	}
-	return n;
-}
-
-/** Whether a device file below DEV_DIR can be opened by this user. */
-static void may_open(struct cn_doctor *x, const char *name)
-{
-	char path[2 * CN_DOCTOR_PATH];
-
-	(void)snprintf(path, sizeof path, "%s" DEV_DIR "/%s", x->p->root, name);
-	if (access(path, R_OK | W_OK) == 0) {
-		cn_doctor_say(x, true, "RDMA: " DEV_DIR "/%s can be opened", name);
-	} else {
-		cn_doctor_say(x, false,
-			"RDMA: " DEV_DIR "/%s: %s: the daemon needs read and write permission "
-			"there",
-			name, strerrordesc_np(errno));
-	}
-}
-
-/** Names a device's provider, and what the family needs of the host. */
-static void rdma_family(struct cn_doctor *x, const char *name)
-{
-	static const struct {
-		const char *vendor;
-		const char *text;
-	} families[] = {
-		{"0x15b3", "mlx5, or mlx4"},
-		{"0x8086", "irdma"},
-		{"0x14e4", "bnxt_re"},
-	};
-	char vendor[CN_DOCTOR_LINE];
-	char type[CN_DOCTOR_LINE];
-
-	(void)cn_doctor_read(x, vendor, RDMA_DIR "/%s/device/vendor", name);
-	(void)cn_doctor_read(x, type, RDMA_DIR "/%s/node_type", name);
-	for (size_t i = 0; i < CN_ARRAY_LEN(families); i++) {
-		if (strcmp(vendor, families[i].vendor) == 0) {
-			cn_doctor_say(
-				x, true, "RDMA: %s is of the family %s", name, families[i].text);
-		}
-	}
-	if (strstr(type, "RNIC") != NULL) {
-		cn_doctor_say(x, false,
-			"RDMA: %s runs iWARP, which has no datagrams: switch it to RoCE v2, on "
-			"Intel cards with `devlink dev param set pci/ADDRESS name enable_roce "
-			"value true cmode runtime`",
-			name);
-	}
-}
-
-static void rdma_device(struct cn_doctor *x)
-{
-	char name[CN_DOCTOR_PATH] = "";
-	char path[CN_DOCTOR_PATH];
-	char state[CN_DOCTOR_LINE];
-	uint32_t n = 1;
-
-	if (x->p->rdma_device != NULL) {
-		(void)snprintf(name, sizeof name, "%s", x->p->rdma_device);
-		(void)snprintf(path, sizeof path, RDMA_DIR "/%.64s", name);
-		n = cn_doctor_exists(x, path);
-	} else {
-		n = list_names(x, RDMA_DIR, "", name);
-	}
-	if (n == 0) {
-		cn_doctor_say(x, false,
-			"RDMA: no device%s%s: load its driver; `rdma link` lists the devices",
-			name[0] != '\0' ? " " : "", name);
-	} else if (n == 1 && cn_doctor_read(x, state, RDMA_DIR "/%s/ports/1/state", name) &&
-		   strstr(state, "ACTIVE") == NULL) {
-		cn_doctor_say(x, false,
-			"RDMA: port 1 of %s is not active (%s): check its cable and switch port",
-			name, state);
-	} else {
-		cn_doctor_say(x, true, "RDMA: %s", n == 1 ? name : "there are several devices");
-	}
-	if (n == 1) {
-		rdma_family(x, name);
-	}
-}
-
-static void locked_memory(struct cn_doctor *x)
-{
-	char line[CN_DOCTOR_LINE];
-	char soft[32];
-
-	if (!cn_doctor_read_field(x, "/proc/self/limits", "Max locked memory", line) ||
-		sscanf(line, "%31s", soft) != 1) {
-		return;
-	}
-	if (strcmp(soft, "unlimited") == 0 || strtoull(soft, NULL, 10) >= LOCKED_MIN) {
-		cn_doctor_say(x, true, "RDMA: %s bytes of memory may be locked", soft);
-	} else {
-		cn_doctor_say(x, false,
-			"RDMA: only %s bytes of memory may be locked, unless the daemon is root: "
-			"LimitMEMLOCK=infinity in its unit, or `ulimit -l unlimited`",
-			soft);
-	}
-}
-
-static void rdma(struct cn_doctor *x)
-{
-	char name[CN_DOCTOR_PATH];
-
-	if (!cn_doctor_exists(x, DEV_DIR "/rdma_cm")) {
-		cn_doctor_say(x, false, "RDMA: no connection manager: `modprobe rdma_ucm`");
-	} else {
-		may_open(x, "rdma_cm");
-	}
-	rdma_device(x);
-	if (list_names(x, DEV_DIR, "uverbs", name) != 0) {
-		may_open(x, name);
-	} else {
-		cn_doctor_say(
-			x, false, "RDMA: programs cannot reach devices: `modprobe ib_uverbs`");
-	}
-	locked_memory(x);
-}
-
 uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 {
 	struct cn_doctor x = {.p = p, .out = out};
@@ -310,8 +166,8 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 	cn_doctor_realtime(&x);
 	cn_doctor_latency(&x);
 	cn_doctor_large(&x);
-	if (p->rdma) {
-		rdma(&x);
+	if (p->rdma != NULL) {
+		cn_doctor_rdma(&x);
 	}
 	for (uint32_t i = 0; i < p->n_cores && i < CN_DOCTOR_CORES; i++) {
 		const struct cn_doctor_core *c = &p->core[i];

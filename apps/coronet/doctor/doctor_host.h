@@ -28,16 +28,17 @@ enum cn_doctor_sockets {
 	CN_DOCTOR_SOCKETS_UNCAPPED /**< CAP_NET_ADMIN lifts the limits */
 };
 
+struct cn_doctor_rdma;
+
 /** What is looked at. */
 struct cn_doctor_patient {
 	const char *root;        /**< where proc, sys and dev are: "" on a host */
 	uint32_t hugepages_mib;  /**< hugepages that are to be free [MiB]; 0: none are needed */
 	bool hugepages_required; /**< without them the daemon does not start */
-	bool rdma;               /**< the transport is rdma */
-	const char *rdma_device; /**< its device; NULL: the one that has the address */
-	bool sched_rr;           /**< system.sched_rr */
-	bool exclusive;          /**< totem.poll_core_exclusive */
-	uint32_t token_ms;       /**< for which a node may be silent; 0: not known */
+	const struct cn_doctor_rdma *rdma; /**< NULL: the transport is another */
+	bool sched_rr;                     /**< system.sched_rr */
+	bool exclusive;                    /**< totem.poll_core_exclusive */
+	uint32_t token_ms;                 /**< for which a node may be silent; 0: not known */
 	uint32_t n_nodes;
 	uint32_t n_ipv4_addresses, n_ipv6_addresses; /**< that the kernel has to resolve */
 	enum cn_doctor_sockets sockets;

@@ -17,7 +17,7 @@
 static const char *const troubles[] = {"rdma.tx_drop_", "rdma.rx_drop_", "rdma.wc_",
 	"rdma.post_errors", "rdma.starved", "rdma.cm_failed", "rdma.cm_timeouts", "rdma.cm_refused",
 	"rdma.cm_lost", "rdma.qp_failed", "rdma.ah_failed", "rdma.join_failed",
-	"rdma.device_errors", "rdma.reopen"};
+	"rdma.device_errors", "rdma.bulk_timeouts", "rdma.reopen"};
 
 static bool begins(const char *name, const char *with)
 {
@@ -77,8 +77,12 @@ static void print_peers(const struct cn_stats_page *p, FILE *out)
 		if (node == 0) {
 			break;
 		}
-		(void)fprintf(out, "node %" PRIu64 ": %s\n", node,
-			state < CN_ARRAY_LEN(states) ? states[state] : "unknown state");
+		const char *text = state < CN_ARRAY_LEN(states) ? states[state] : "unknown state";
+
+		if (state == 0 && value(p, "link_up") == 0) {
+			text = "not connected, this node's port is down";
+		}
+		(void)fprintf(out, "node %" PRIu64 ": %s\n", node, text);
 	}
 	if (n < value(p, "peers")) {
 		(void)fprintf(out, "and %" PRIu64 " more\n", value(p, "peers") - n);
@@ -128,6 +132,12 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 	(void)fprintf(out, "nodes: %" PRIu64 " of %" PRIu64 " connected\n", value(p, "connected"),
 		value(p, "peers"));
 	print_peers(p, out);
+	if (value(p, "bulk_connected") != 0 || value(p, "tx_unbundled") != 0) {
+		(void)fprintf(out,
+			"replicas' streams: bulk connections to %" PRIu64 " nodes; %" PRIu64
+			" datagrams went without one\n",
+			value(p, "bulk_connected"), value(p, "tx_unbundled"));
+	}
 	for (uint32_t i = 0; i < values_in(p); i++) {
 		uint64_t v = read_at(p, i);
 		if (v != 0 && is_trouble(p->stat[i].name)) {

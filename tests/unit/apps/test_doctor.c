@@ -12,6 +12,7 @@
 
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
 
 #include <fcntl.h>
@@ -297,20 +298,78 @@ static void cn_doctor_examine__optional_hugepages_missing__nothing_to_fix(void *
 	assert_non_null(strstr(said, "are optional"));
 }
 
-static void cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch(void **state)
+#define MLX5 "/sys/class/infiniband/mlx5_1"
+
+static struct cn_conf_rdma rdma_conf;
+static struct cn_doctor_rdma rdma;
+
+/** A host with two devices. Port 2 of the second has the node's address, 10.0.0.1 on eth0. */
+static struct cn_doctor_patient rdma_host(void)
 {
-	struct cn_doctor_patient p = {.root = root, .rdma = true};
+	rdma_conf = (struct cn_conf_rdma){.gid_index = -1, .pkey = -1};
+	rdma = (struct cn_doctor_rdma){.conf = &rdma_conf,
+		.address.in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a000001)},
+		.interface = "eth0"};
+	put("/dev/infiniband/rdma_cm", "");
+	put("/dev/infiniband/uverbs1", "");
+	put("/etc/libibverbs.d/mlx5.driver", "");
+	put("/proc/self/limits", "Max locked memory  unlimited  unlimited  bytes");
+	put("/sys/class/net/eth0/address", "02:00:00:00:00:07");
+	put("/sys/class/infiniband_verbs/uverbs0/ibdev", "mlx5_0");
+	put("/sys/class/infiniband_verbs/uverbs1/ibdev", "mlx5_1");
+	put("/sys/class/infiniband/mlx5_0/ports/1/state", "1: DOWN");
+	put("/sys/class/infiniband/mlx5_0/device/vendor", "0x15b3");
+	put(MLX5 "/node_type", "1: CA");
+	put(MLX5 "/ports/2/state", "4: ACTIVE");
+	put(MLX5 "/ports/2/gids/0", "fe80:0000:0000:0000:0102:0304:0506:0708");
+	put(MLX5 "/ports/2/gids/1", "0000:0000:0000:0000:0000:0000:0000:0000");
+	put(MLX5 "/ports/2/gids/2", "0000:0000:0000:0000:0000:ffff:0a00:0001");
+	put(MLX5 "/ports/2/pkeys/0", "0xffff");
+	return (struct cn_doctor_patient){.root = root, .rdma = &rdma};
+}
+
+static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
+{
+	struct cn_doctor_patient p = rdma_host();
 
 	(void)state;
-	put("/dev/infiniband/rdma_cm", "");
-	put("/dev/infiniband/uverbs0", "");
-	put("/sys/class/infiniband/irdma0/device/vendor", "0x8086");
-	put("/sys/class/infiniband/irdma0/node_type", "1: CA");
+	put(MLX5 "/ports/2/gids/2", "::");
+	put("/sys/class/net/eth0/address",
+		"00:00:10:49:fe:80:00:00:00:00:00:00:01:02:03:04:05:06:07:08");
 	assert_int_equal(examine(&p), 0);
-	assert_non_null(strstr(said, "family irdma"));
-	put("/sys/class/infiniband/irdma0/node_type", "4: RNIC");
+	put("/sys/class/net/eth0/address", "fe:80:00:00:00:00");
+	put(MLX5 "/device/vendor", "0x8086");
+	put(MLX5 "/node_type", "4: RNIC");
 	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "enable_roce"));
+	assert_true(strstr(said, "family irdma") != NULL && strstr(said, "enable_roce") != NULL);
+	put(MLX5 "/node_type", "7: unspecified");
+	put(MLX5 "/device/vendor", "0x1d0f");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "Elastic Fabric Adapter"));
+}
+
+static void cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address(void **state)
+{
+	const struct {
+		struct cn_conf_rdma conf;
+		const char *says;
+	} cases[] = {
+		{{.device = (char[]){"mlx5_1"}, .port = 2, .gid_index = 2, .pkey = 0xffff}, NULL},
+		{{.device = (char[]){"mlx5_0"}, .gid_index = -1, .pkey = -1}, "is on mlx5_1"},
+		{{.port = 1, .gid_index = -1, .pkey = -1}, "is on port 2"},
+		{{.gid_index = 1, .pkey = -1}, "no GID"},
+		{{.gid_index = 3, .pkey = -1}, "no GID"},
+		{{.gid_index = -1, .pkey = 0x8001}, "no partition key 0x8001"},
+	};
+	struct cn_doctor_patient p = rdma_host();
+
+	(void)state;
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
+		rdma_conf = cases[i].conf;
+		assert_int_equal(examine(&p), cases[i].says != NULL);
+		assert_non_null(
+			strstr(said, cases[i].says != NULL ? cases[i].says : "2 of mlx5_1"));
+	}
 }
 
 static void cn_doctor_examine__poll_thread__not_pinned_or_nowhere(void **state)
@@ -361,23 +420,19 @@ static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
 		const char *says;
 	} cases[] = {
 		{"/dev/infiniband/rdma_cm", NULL, "modprobe rdma_ucm"},
-		{"/dev/infiniband/uverbs0", NULL, "modprobe ib_uverbs"},
-		{"/sys/class/infiniband/mlx5_0/ports/1/state", "1: DOWN", "not active (1: DOWN)"},
+		{"/dev/infiniband/uverbs1", NULL, "uverbs1: No such file"},
+		{"/sys/class/infiniband_verbs/uverbs1/ibdev", NULL, "modprobe ib_uverbs"},
+		{"/etc/libibverbs.d/mlx5.driver", NULL, "ibverbs-providers"},
+		{MLX5 "/ports/2/gids/2", NULL, "no RDMA device has this node's address 10.0.0.1"},
+		{MLX5 "/ports/2/state", "1: DOWN", "not active (1: DOWN)"},
 		{"/proc/self/limits", "Max locked memory  8388608  8388608  bytes",
 			"LimitMEMLOCK=infinity"},
 	};
-	struct cn_doctor_patient p = patient();
+	struct cn_doctor_patient p;
 
 	(void)state;
-	p.rdma = true;
-	for (uint32_t i = 0; i <= CN_ARRAY_LEN(cases); i++) {
-		put("/dev/infiniband/rdma_cm", "");
-		put("/dev/infiniband/uverbs0", "");
-		put("/sys/class/infiniband/mlx5_0/ports/1/state", "4: ACTIVE");
-		put("/proc/self/limits", "Max locked memory  unlimited  unlimited  bytes");
-		if (i == CN_ARRAY_LEN(cases)) {
-			break;
-		}
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
+		p = rdma_host();
 		assert_int_equal(examine(&p), 0);
 		if (cases[i].line != NULL) {
 			put(cases[i].path, cases[i].line);
@@ -389,10 +444,7 @@ static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
 		assert_int_equal(examine(&p), 1);
 		assert_non_null(strstr(said, cases[i].says));
 	}
-	p.rdma_device = "rxe0";
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "no device rxe0"));
-	p.rdma = false;
+	p.rdma = NULL;
 	assert_int_equal(examine(&p), 0);
 	assert_null(strstr(said, "RDMA"));
 }
@@ -525,7 +577,8 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
 		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
-		ON_A_HOST(cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch),
+		ON_A_HOST(cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address),
+		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
 		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),

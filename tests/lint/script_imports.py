@@ -9,9 +9,6 @@ import sys
 import tree
 
 IMPORT = re.compile(r"\s*(?:from|import(?: \w+,)*) (test_\w+)")
-# (file, script): this list may only shrink.
-EXCEPTIONS = {("perf/compare/sections/bypass.py", "test_rdma"),
-              ("tests/vm/test_rdma.py", "test_dpdk")}
 
 
 def main():
@@ -21,7 +18,7 @@ def main():
     problems = [f"{path}:{number}: {found[1]} is a script; move what is shared into a module"
                 for path in paths
                 for number, line in enumerate(tree.read(root, path).split("\n"), 1)
-                if (found := IMPORT.match(line)) and (path, found[1]) not in EXCEPTIONS]
+                if (found := IMPORT.match(line))]
     return tree.finish("script imports", problems, f"{len(paths)} files")
 
 

@@ -16,25 +16,27 @@ import chain_check  # noqa: E402
 
 
 class Program:
-    """A node's client. Its commands go through a FIFO, since a guest's process has no input."""
+    """A node's client. Its commands go through a FIFO, since a guest's process has no input.
+    With `env`, `node` only names the FIFO, so that a node can have several."""
 
-    def __init__(self, ring, node, argv):
+    def __init__(self, ring, node, argv, env=None):
         self.guest, self.fifo = ring.g, f"/run/commands-{ring.model}-{node}"
         self.guest.run(["sh", "-c", 'test -p "$0" || mkfifo "$0"', self.fifo])
         self.process = self.guest.popen(["sh", "-c", 'exec "$@" <>"$0"', self.fifo, *argv],
-                                        env=ring.env(node))
+                                        env=env or ring.env(node))
 
     def ask(self, command, pattern, repeat=False):
-        """Waits until the answer to a command matches."""
+        """Waits until the answer to a command matches, and returns the match."""
         known, deadline = len(self.process.text), time.monotonic() + PATIENCE
         due = True
-        while not re.search(pattern, self.process.text[known:]):
+        while not (found := re.search(pattern, self.process.text[known:])):
             if self.process.poll() is not None or time.monotonic() > deadline:
                 raise Failed(f"{command}: no {pattern} in:\n{self.process.text[-1000:]}")
             if due:
                 self.guest.run(["sh", "-c", 'echo "$1" >"$0"', self.fifo, command])
             due = repeat
             time.sleep(0.1)
+        return found
 
 
 def start_all(ring, build):
@@ -66,8 +68,12 @@ def check_datagrams(ring, build):
     kill_all(members.values())
 
 
-def check_service(ring, build):
-    """A client's requests are applied once, before and after its replica is killed."""
+def check_service(ring, build, meanwhile=lambda: None):
+    """A client's requests are applied once: during meanwhile(), and before and after its replica
+    is killed."""
+    def applied():
+        return int(replicas[1].ask("state", r"(?m)^(\d+) ")[1])
+
     programs, prefix = os.path.join(build, "tests", "integration"), f"/run/chain-{ring.model}"
     addresses, key = {node: f"127.0.0.1:{7100 + node}" for node in NODES}, f"{prefix}.key"
     ring.g.run([os.path.join(build, "apps", "coronet", "coronet"), "replica", "keygen", key])
@@ -80,8 +86,12 @@ def check_service(ring, build):
         f"{programs}/chain_client", f"to={','.join(addresses.values())}", f"key={key}", "follow=1",
         f"trace={prefix}-client.trace", "pause_ms=20", "connect_ms=60000", "timeout_ms=60000"])
     replicas[0].ask("state", r"(?m)^\d{3,} ", repeat=True)
+    meanwhile()
     kill_all(replicas[:1])
-    replicas[1].ask("state", r"(?m)^([3-9]\d\d|\d{4,}) ", repeat=True)
+    enough, deadline = applied() + 200, time.monotonic() + PATIENCE
+    while applied() < enough:
+        if time.monotonic() > deadline:
+            raise Failed(f"the client is not served any more: {client.text}")
     client.signal(signal.SIGTERM)
     if client.wait(PATIENCE) != 0:
         raise Failed(f"the client has failed: {client.text}")

@@ -8,7 +8,8 @@ killed or not. A node whose datagrams the device has stopped is heard again.
 
 With --full, so is one whose address was taken away and came back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
-Durable replicas run, also behind filters. A token's hop is measured beside perftest's one-way time
+Durable replicas run, also behind filters, and rdma_streams.py adds faults and older releases.
+A token's hop is measured beside perftest's one-way time
 on the same two devices, and reported.
 With a build of AddressSanitizer and UBSan (tests/run --full) they have
 found nothing."""
@@ -23,121 +24,20 @@ import time
 
 import durable_book
 import guest
-import test_dpdk
+import rdma_streams
 import vmtest
+from guest_ring import NODES, PATIENCE
+from rdma_ring import (HOP_ROUNDS, Patient, Ring, address, ended_well, nothing_left, perftest,
+                       resources)
 from vmtest import Failed, NotRun
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 import netns      # pylint: disable=wrong-import-position
-import vscheck    # pylint: disable=wrong-import-position
 
-NODES = (1, 2, 3)
-TOKEN_MS = 3000  # the default
 # Nodes that are killed, in this order. The short form kills the representative.
 KILLED = (1, 2, 3) * 4
 KEY_CHANGED = "Key change: complete"
-TOKEN_BYTES = 57
-SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
-              "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
 HOP_TURNS = 25
-HOP_ROUNDS = 2000
-
-
-def address(i):
-    """Of node i; its device is rxe<i-1>, its network device e<i-1>, its bridge port b<i-1>."""
-    return f"10.9.0.{9 + i}"
-
-
-class Ring(test_dpdk.Ring):
-    """The daemons and their clients in the guest, over soft RoCE."""
-
-    token_ms = TOKEN_MS
-
-    def __init__(self, g, build, data, idle, name=None, **totem):
-        self.data, self.totem = data, {"idle": idle, **totem}
-        super().__init__(g, build, name or f"{data}-{idle}", None)
-
-    def conf(self, i):
-        """The configuration file of a node."""
-        text = netns.conf_text({n: address(n) for n in NODES}, "rdma", self.totem)
-        return text + (f"ipc {{\n\thugepages: no\n}}\nrdma {{\n\tdata: {self.data}\n"
-                       f"\tdevice: rxe{i - 1}\n}}\n")
-
-    def env(self, i):
-        """The same; sanitizers stop at the first finding."""
-        return {**super().env(i), **{k: os.environ.get(k, v) for k, v in SANITIZERS.items()}}
-
-    def stat(self, i, name):
-        """A counter of node i."""
-        got = self.g.run([self.coronet, "stats", f"rdma.{name}"], env=self.env(i), check=False)
-        words = got.text.split()
-        return int(words[-1]) if got.status == 0 and words and words[-1].isdigit() else None
-
-    def timeouts(self, i):
-        """How often node i has lost the token, or waited out the consensus or a silence."""
-        lost, detected, consensus, silent = (
-            int(self.g.run([self.coronet, "stats", name], env=self.env(i))
-                .text.split()[1])
-            for name in ("memb.operational_token_lost", "memb.failures_detected",
-                         "memb.consensus_timeouts", "detector.silent"))
-        return [lost - detected, consensus, silent]
-
-    def wait_stat(self, i, name, wanted, seconds=test_dpdk.PATIENCE):
-        """Waits until a counter has a value."""
-        deadline = time.monotonic() + seconds
-        while self.stat(i, name) != wanted:
-            if time.monotonic() > deadline:
-                raise Failed(f"node {i}: rdma.{name} is {self.stat(i, name)}, not {wanted}:\n"
-                             + "".join(self.story(n) for n in NODES)
-                             + self.g.run(["rdma", "res", "show", "cm_id"]).text)
-            time.sleep(0.2)
-
-    def story(self, i):
-        """What node i says of itself."""
-        said = [self.g.run([self.coronet, "rdma", what], env=self.env(i), check=False).text
-                for what in ("status", "stats")]
-        return f"node {i}:\n" + "".join(said) + self.daemons[i].text[-1000:]
-
-    def form(self, count=3, nodes=NODES):
-        """Waits for a ring, all of whose nodes are connected to each other."""
-        self.wait(count, nodes)
-        for i in nodes:
-            self.wait_stat(i, "connected", count - 1)
-
-    def without(self, node, since):
-        """How long after the time `since` the other nodes' clients saw a ring without this one
-        [ms]. They write it down soon after."""
-        deadline = time.monotonic() + 60
-        while True:
-            first = self.first_without(node, since)
-            if len(first) == len(NODES) - 1:
-                return max(first.values()) * 1000
-            if time.monotonic() > deadline:
-                raise Failed(f"only clients of {list(first)} saw a ring without node {node}")
-            time.sleep(0.2)
-
-    def first_without(self, node, since):
-        """{other node: how long after that its clients saw such a ring [s]}, as written so far."""
-        first = {}
-        for path in self.paths:
-            times, own = [], None
-            with open(path, encoding="ascii") as f:
-                for line in f:
-                    w = line.split()
-                    own = w[2] if w and w[0] == "H" else own
-                    if w and w[0] == "T" and int(w[1]) / 1e6 >= since:
-                        if str(node) not in w[4].split(","):
-                            times.append(int(w[1]) / 1e6 - since)
-            if own != str(node) and times:
-                first[own] = max(first.get(own, 0), times[0])
-        return first
-
-
-class Patient(Ring):
-    """The default retries end a connection when the host stops a guest's CPU for 0.4 s."""
-
-    def conf(self, i):
-        return super().conf(i).replace("rdma {\n", "rdma {\n\tack_timeout: 19\n")
 
 
 def kill(g, r, node, before):
@@ -196,40 +96,10 @@ def show(g, r, said):
             raise Failed(got.text)
 
 
-def resources(g):
-    """{device: what the kernel counts of its queue pairs, identifiers, memory regions...}."""
-    lines = [line.split(": ") for line in g.run(["rdma", "res", "show"]).text.splitlines()]
-    return {words[1]: words[2].strip() for words in lines}
-
-
-def nothing_left(g, before, devices):
-    """Waits until devices have no more than they had before."""
-    deadline = time.monotonic() + 30
-    while True:
-        now = resources(g)
-        if all(now[d] == before[d] for d in devices):
-            return
-        if time.monotonic() > deadline:
-            text = "".join(g.run(["rdma", "res", "show", what]).text
-                           for what in ("qp", "cm_id", "cq", "mr", "pd", "srq", "ctx"))
-            raise Failed(f"left behind: {now}, before {before}:\n{text}")
-        time.sleep(0.5)
-
-
 def is_sanitized(path):
     """Is it built with AddressSanitizer?"""
     with open(path, "rb") as f:
         return b"__asan_init" in f.read()
-
-
-def ended_well(r):
-    """Each daemon that was not killed left with status 0, and no sanitizer has found anything."""
-    for i, d in r.daemons.items():
-        if d.status != 0 or "Sanitizer" in d.text or "runtime error:" in d.text:
-            raise Failed(f"node {i}: status {d.status}:\n{d.text[-8000:]}")
-    for c in r.clients:
-        if "Sanitizer" in c.text or "runtime error:" in c.text:
-            raise Failed(f"a client:\n{c.text[-8000:]}")
 
 
 def ring(g, build, data, idle, kills):
@@ -258,6 +128,28 @@ def ring(g, build, data, idle, kills):
     return f"{text}; killed, to the others' ring: {times} ms\n" + "\n".join(said)
 
 
+def foreseen(g, r, text):
+    """`coronet doctor` objects to the RDMA port exactly where the daemon does not start."""
+    device = "device: rxe0"
+    cases = [(text.replace(device, wrong), says) for wrong, says in (
+        ("device: rxe1", "is on rxe0"), (device + "\n\tport: 2", "is on port 1"),
+        (device + "\n\tpkey: 0x8001", "partition key"))]
+    g.run(["ip", "addr", "add", "10.9.0.99/32", "dev", "b0"])
+    cases.append((text.replace(address(1), "10.9.0.99").replace("\t" + device + "\n", ""),
+                  "no RDMA device has"))
+    for conf, says in cases + [(text, None)]:
+        with open(os.path.join(r.dir, "n1", "conf"), "w", encoding="utf-8") as f:
+            f.write(conf)
+        found = g.run([r.coronet, "doctor", "-n", "1", f"/run/share/{r.model}/n1/conf"],
+                      env=r.env(1), check=False).text
+        fixes = re.findall(r"^FIX +RDMA: (?!only \d+ bytes).*", found, re.M)
+        if len(fixes) != bool(says) or (says and says not in fixes[0]):
+            raise Failed(f"doctor should say {says}:\n{found}")
+        if says and g.run(r.argv(1), env=r.env(1), check=False, timeout=60).status == 0:
+            raise Failed(f"the daemon has started although doctor says {says}")
+    g.run(["ip", "addr", "del", "10.9.0.99/32", "dev", "b0"])
+
+
 def wrong(g, build):
     """What cannot be is refused with a reason and a remedy, at start and by a reload."""
     r = Ring(g, build, "auto", "yield")
@@ -271,6 +163,7 @@ def wrong(g, build):
                 env=r.env(1), check=False)
     if got.status == 0 or "rdma.device is mlx5_7" not in got.text or "rxe0" not in got.text:
         raise Failed(f"{got.status}: {got.text}")
+    foreseen(g, r, text)
     with open(path, "w", encoding="utf-8") as f:
         f.write(text)
     r.start(1)
@@ -403,7 +296,7 @@ def encrypted(g, build, data):
     write_key()
     turn_gcm_on(3)
     r.daemons[1].signal(signal.SIGHUP)
-    deadline = time.monotonic() + test_dpdk.PATIENCE
+    deadline = time.monotonic() + PATIENCE
     while not all(KEY_CHANGED in d.text for d in r.daemons.values()):
         if time.monotonic() > deadline:
             raise Failed("the key has not changed:\n" + "".join(r.story(i) for i in NODES))
@@ -432,30 +325,40 @@ def durable(g, build, data):
     return f"acknowledged orders outlive all replicas; {served}"
 
 
+class WithClasses(Ring):
+    """Data has DSCP 26, and the token 48."""
+
+    def conf(self, i):
+        return super().conf(i).replace(
+            "rdma {\n", "rdma {\n\ttraffic_class: 104\n\tcontrol_dscp: 48\n")
+
+
 def durable_filtered(g, build):
-    """Writes of 5 kB commit behind a filter for long packets. They also do, in ordered epochs,
-    behind one that picks the direct datagrams out: unicasts with the opcode of a UD SEND with
-    immediate data."""
-    def commits(rule, mode):
+    """Writes of 5 kB commit behind a filter for long packets. They also do behind one that picks
+    the bulk connections out by their traffic class."""
+    def commits(rule):
         g.run(["nft", "table bridge fault { chain c { type filter hook forward priority 0; "
                       f"meta l4proto udp {rule} counter drop; }}; }}"])
-        deadline = time.monotonic() + test_dpdk.PATIENCE
-        while f'"{mode}"' not in g.run([r.coronet, "groups", "--json"], env=r.env(1)).text:
+        deadline = time.monotonic() + PATIENCE
+        while '"direct"' not in g.run([r.coronet, "groups", "--json"], env=r.env(1)).text:
             if time.monotonic() > deadline:
-                raise Failed(f"the group is not {mode}:\n{g.run(['nft', 'list', 'ruleset']).text}"
+                raise Failed(f"the group is not direct:\n{g.run(['nft', 'list', 'ruleset']).text}"
                              + r.story(1))
         for _ in range(5):
             writers[0].ask("report", "writes=[1-9][0-9]* failed=0", repeat=True)
 
-    r = Ring(g, build, "multicast", "block", "filtered")
+    r = WithClasses(g, build, "multicast", "block", "filtered")
     for i in NODES:
         r.start(i)
     r.form()
     program = os.path.join(build, "apps", "bench", "suite", "durable-writes")
     writers = [durable_book.Program(r, i, [program, f"dir=/run/filtered-{i}"]) for i in NODES]
     writers[0].ask("load 5000 4 10", "writes=")
-    commits("meta length > 1500", "direct")
-    commits("ip daddr 10.9.0.0/24 @th,64,8 0x65", "ordered")
+    commits("meta length > 1500")
+    unbundled = r.stat(1, "tx_unbundled")
+    commits("ip daddr 10.9.0.0/24 ip dscp 26")
+    if r.stat(1, "tx_unbundled") == unbundled or "replicas' streams" not in r.daemons[1].text:
+        raise Failed("the bulk connections have passed the filter:\n" + r.story(1))
     g.run(["nft", "delete", "table", "bridge", "fault"])
     durable_book.kill_all(writers)
     r.stop()
@@ -472,7 +375,7 @@ class WithVotes(Ring):
 def outage(g, build):
     """Node 3 is cut off until it has suspended its quorum, and stays a member."""
     def says(node, text, times):
-        deadline = time.monotonic() + test_dpdk.PATIENCE
+        deadline = time.monotonic() + PATIENCE
         while r.daemons[node].text.count(text) < times:
             if time.monotonic() > deadline:
                 raise Failed(f"node {node} does not say '{text}':\n{r.story(node)}")
@@ -492,22 +395,6 @@ def outage(g, build):
         raise Failed("a member was dropped:\n" + "".join(r.story(i) for i in NODES))
     r.stop()
     ended_well(r)
-
-
-def perftest(g, program, rounds):
-    """Median of one way by perftest [us], a process on a processor each, as rdma-hop has it."""
-    common = [program, "-x", "1", "-s", str(TOKEN_BYTES), "-n", str(rounds), "-F"]
-    server = g.popen(["taskset", "-c", "1"] + common + ["-d", "rxe1"])
-    deadline = time.monotonic() + 60
-    while True:
-        client = g.run(["taskset", "-c", "0"] + common + ["-d", "rxe0", address(2)], check=False)
-        rows = re.findall(rf"^ {TOKEN_BYTES} +\d+ +(.*)$", client.text, re.M)
-        if client.status == 0 and rows:
-            server.wait(60)
-            return float(rows[0].split()[2])
-        if time.monotonic() > deadline or server.poll() is not None:
-            raise Failed(f"{program}: {client.text}\n{server.text}")
-        time.sleep(0.2)
 
 
 def microseconds(times):
@@ -564,6 +451,7 @@ def main():
                for data in ("multicast", "rc") if args.full]
             + [("durable, filtered", lambda: durable_filtered(g, args.build)),
                ("outage", lambda: outage(g, args.build))] * args.full
+            + rdma_streams.parts(g, args) * args.full
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full])
 

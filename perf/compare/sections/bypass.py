@@ -10,7 +10,7 @@ from functools import partial
 import guest
 import kernel
 import netns
-import test_rdma
+import rdma_ring
 from cpg_load import MESSAGES
 from machine import cpuinfo
 from results import Figures
@@ -71,8 +71,8 @@ def dpdk_hop(run: Run) -> None:
 
 
 def rdma(run: Run) -> None:
-    rounds = 200 if run.options.quick else test_rdma.HOP_ROUNDS
-    argv = [run.program("perf/rdma-hop"), test_rdma.address(1), test_rdma.address(2), str(rounds),
+    rounds = 200 if run.options.quick else rdma_ring.HOP_ROUNDS
+    argv = [run.program("perf/rdma-hop"), rdma_ring.address(1), rdma_ring.address(2), str(rounds),
             "rdma, spin"]
     try:
         kernel.need("ib_write_lat", "perftest")
@@ -80,7 +80,7 @@ def rdma(run: Run) -> None:
             host.run(["vmctl", "rxe", "2"])
             for _ in run.turns(7):
                 run.record(HOP, "perftest",
-                           lambda: {P50: test_rdma.perftest(host, "ib_write_lat", rounds)})
+                           lambda: {P50: rdma_ring.perftest(host, "ib_write_lat", rounds)})
                 run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
     except kernel.Unavailable as reason:
         raise Skipped(f"there is no guest: {reason}") from None

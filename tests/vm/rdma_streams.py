@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Long durable writes on soft RoCE with a key: behind a slow link, with delayed multicast, through
+a port that goes down, and beside nodes of older releases."""
+
+import glob
+import os
+import signal
+import sys
+import time
+
+import durable_book
+from guest_ring import NODES, PATIENCE
+from rdma_ring import Patient, ended_well
+from vmtest import Failed
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat"))
+
+import release  # noqa: E402
+
+WRITE = 256 * 1024
+CLEAR, CBC, GCM = "clear", "cbc", "gcm"
+
+
+class Ring(Patient):
+    """A ring with a cipher. `old` has the installed release of each node that runs one."""
+
+    def __init__(self, g, build, name, cipher):
+        self.build, self.cipher, self.old = build, cipher, {}
+        keyed = {"crypto_cipher": "aes256", "crypto_hash": "sha256",
+                 "keyfile": f"/run/share/{name}/key"}
+        super().__init__(g, build, "multicast", "block", name, **({} if cipher == CLEAR else keyed))
+        with open(os.path.join(self.dir, "key"), "wb") as f:
+            f.write(os.urandom(256))
+
+    def conf(self, i):
+        return super().conf(i) + ("coronet {\n\tcrypto_gcm: yes\n}\n" * (self.cipher == GCM))
+
+    def argv(self, i):
+        argv = super().argv(i)
+        if i not in self.old:
+            return argv
+        tree = self.old[i]
+        return ["env", f"LD_LIBRARY_PATH={tree.libdir}", tree.daemon, *argv[1:-1],
+                f"{tree.libdir}/engines"]
+
+    def up(self):
+        for i in NODES:
+            self.start(i)
+        self.form()
+
+    def writer(self, i):
+        """A durable replica of the node's release."""
+        argv = [os.path.join(self.build, "apps", "bench", "suite", "durable-writes")]
+        if tree := self.old.get(i):
+            argv = ["env", f"LD_LIBRARY_PATH={tree.libdir}",
+                    *glob.glob(f"{glob.escape(tree.prefix)}/**/durable-writes", recursive=True)]
+        return durable_book.Program(self, f"{i}-writes", [*argv, f"dir=/run/{self.model}-{i}"],
+                                    self.env(i))
+
+    def end(self, writers):
+        """The logs are in the guest's memory, so they are removed."""
+        durable_book.kill_all(writers)
+        self.stop()
+        self.g.run(["rm", "-rf", *(f"/run/{self.model}-{i}" for i in NODES)])
+
+    def total(self, name, nodes=NODES):
+        return sum(self.counter(i, name) for i in nodes)
+
+    def expect(self, holds, what):
+        if not holds:
+            raise Failed(what + ":\n" + "".join(self.story(i) for i in NODES))
+
+
+def write(writer, count, size=WRITE, window=2):
+    """Writes until so many are acknowledged, and waits for the rest. Returns how many there were,
+    and how many failed."""
+    done, failed, deadline = 0, 0, time.monotonic() + PATIENCE
+    writer.ask(f"load {size} {window}", "writes=")
+    for command in ("report", f"load {size} 0"):
+        while True:
+            found = writer.ask(command, r"writes=(\d+) failed=(\d+)")
+            done, failed = done + int(found[1]), failed + int(found[2])
+            if time.monotonic() > deadline:
+                raise Failed(f"only {done} of {count} writes are acknowledged")
+            if done >= count and (command == "report" or found[1] == "0"):
+                break
+            time.sleep(0.3)
+    return done, failed
+
+
+def flood(r):
+    """A member of node 1 offers far more than the link carries."""
+    argv = [os.path.join(r.build, "tests", "integration", "layer_member"), "datagrams"]
+    members = [durable_book.Program(r, f"{i}-flood", argv, r.env(i)) for i in NODES]
+    members[0].ask("status", f"members={len(NODES)} ", repeat=True)
+    dropped = r.counter(1, "core.direct_tx_dropped")
+    members[0].ask("direct 200 0", "members=")
+    members[0].ask("status", "unsent=0", repeat=True)
+    for member in members[1:]:
+        r.expect(r.counter(1, "core.direct_tx_dropped") == dropped, "the sender has dropped some")
+        member.ask("status", " wrong=0 .* d1=200 ", repeat=True)
+    durable_book.kill_all(members)
+
+
+def slow_link(r, writer):
+    before = r.sequence(), r.total("core.direct_tx_dropped")
+    r.g.run("tc qdisc add dev e0 root tbf rate 8mbit burst 20kb limit 4mb".split())
+    r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
+    flood(r)
+    r.g.run("tc qdisc del dev e0 root".split())
+    r.expect(r.counter(1, "core.direct_tx_waits"), "the link was never full")
+    r.expect((r.sequence(), r.total("core.direct_tx_dropped")) == before,
+             "the slow link has cost the ring, or a sender has dropped datagrams")
+
+
+def delayed_multicast(r, writer):
+    """Direct datagrams overtake the clients' messages, which must not become replays."""
+    nodes = [i for i in NODES if i not in r.old]
+    before = r.total("rdma.rx_drop_replay", nodes)
+    for i in NODES:
+        for rule in ("qdisc add dev {} root handle 1: prio",
+                     "qdisc add dev {} parent 1:3 netem delay 30ms limit 100000",
+                     "filter add dev {} parent 1: protocol ip u32 match ip dst 224.0.0.0/4 "
+                     "flowid 1:3"):
+            r.g.run(["tc", *rule.format(f"e{i - 1}").split()])
+    r.expect(write(writer, 8)[1] == 0, "writes have failed while multicast was delayed")
+    for i in NODES:
+        r.g.run(["tc", "qdisc", "del", "dev", f"e{i - 1}", "root"])
+    r.expect(r.total("rdma.rx_drop_replay", nodes) == before, "frames were taken for replays")
+
+
+def port_down(r, writers):
+    """Node 3's port goes down in the middle of writes. It catches up, and writes itself."""
+    writers[0].ask(f"load {WRITE} 2 2", "writes=")
+    r.fault()
+    r.g.run(["vmctl", "node", "2", "down"])
+    r.wait(2, (1, 2))
+    r.wait_stat(3, "link_up", 0)
+    said = r.g.run([r.coronet, "rdma", "status"], env=r.env(3)).text
+    r.expect("0 of 2 connected" in said and ": connected" not in said, "status of the dead port")
+    write(writers[0], 2)
+    r.fault()
+    r.g.run(["vmctl", "node", "2", "up"])
+    r.form()
+    write(writers[2], 2)
+    r.wait_stat(3, "bulk_connected", 2)
+
+
+def faults(g, build, cipher):
+    def meanwhile():
+        write(writers[0], 2)
+        r.wait_stat(1, "bulk_connected", 2)
+        slow_link(r, writers[0])
+        for i in NODES:
+            r.client(i)
+        delayed_multicast(r, writers[0])
+        port_down(r, writers)
+
+    r = Ring(g, build, f"streams-{cipher}", cipher)
+    r.up()
+    writers = [r.writer(i) for i in NODES]
+    served = durable_book.check_service(r, build, meanwhile)
+    r.expect(bool(r.stat(2, "rx_gcm")) == (cipher == GCM) and r.stat(2, "rx_bundles"), "cipher")
+    text = r.verdict()
+    r.end(writers)
+    ended_well(r)
+    return f"{text}; {served}"
+
+
+def upgrade(g, args, version, cipher):
+    """Daemons and replicas are upgraded node by node. Old and new ones write at each stage."""
+    r = Ring(g, args.build, f"upgrade-{version}-{cipher}", cipher)
+    r.old = dict.fromkeys(NODES, release.beside(args, version).old)
+    r.up()
+    writers = {i: r.writer(i) for i in NODES}
+    write(writers[1], 1)
+    for i in NODES:
+        durable_book.kill_all([writers[i]])
+        r.daemons[i].signal(signal.SIGTERM)
+        r.daemons[i].wait(60)
+        del r.old[i]
+        r.start(i)
+        r.form()
+        writers[i] = r.writer(i)
+        write(writers[i], 2)
+        r.wait_stat(i, "bulk_connected", i - 1)
+        if r.old:
+            write(writers[3], 2)
+            r.expect(r.stat(i, "tx_unbundled") and "before 0.6.0" in r.daemons[i].text,
+                     "the fallback is not counted, or not logged")
+            r.expect(r.counter(i, "core.direct_tx_dropped") == 0, "a sender has dropped datagrams")
+    r.expect(bool(r.stat(1, "rx_gcm")) == (cipher == GCM), "cipher")
+    r.end(writers.values())
+    ended_well(r)
+
+
+def parts(g, args):
+    """For vmtest.parts(). Release 0.4.0 is the first with direct datagrams."""
+    return ([(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
+             for cipher in (CBC, GCM)]
+            + [(f"streams, upgrade from {version}, {cipher}",
+                lambda v=version, c=cipher: upgrade(g, args, v, c))
+               for version in release.since("0.4.0")
+               for cipher in ((CLEAR, CBC, GCM) if version == release.NEWEST else (CBC,))])

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import (aeron, bulk, bulk_replica, bypass, clients, corosync, examples, failover,
-                      instructions, large, leader, locks, majority, overload, pacing, replicas,
-                      service, xdp)
+from sections import (aeron, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync, examples,
+                      failover, instructions, large, leader, locks, majority, overload, pacing,
+                      replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
     corosync.APIS, corosync.NETWORK,
     aeron.ANSWERS, aeron.RATES,
     xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA, bulk.BULK,
-    bulk.COUNTS, instructions.SECTION,
+    bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING, locks.LOCKS,
     *failover.SECTIONS, large.LARGE,

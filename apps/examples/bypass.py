@@ -27,6 +27,7 @@ START_SECONDS = 60
 RUNS = itertools.count(1)
 ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
         "messages of 64 B per second", "messages of 1 KB per second")
+ENCRYPTED_ROW, LONG = "64 KiB, encrypted [MB/s]", 65536
 
 
 def poll_cpu(node: Node) -> int:
@@ -40,8 +41,12 @@ class Ring:
     def __init__(self, network: Network, nodes: list[Node], conf: str) -> None:
         self.network, self.nodes, self.conf = network, nodes, conf
 
-    def configure(self, nodes: list[Node], label: str) -> None:
+    def configure(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
         """Stops all nodes, and makes these a cluster on a contender or on kernel UDP."""
+        kernel, crypto = "udpu", ""
+        if key:  # only knet encrypts over kernel UDP
+            kernel = "knet"
+            crypto = f"\n    crypto_cipher: aes256\n    crypto_hash: sha256\n    keyfile: {key}"
         text = Path(self.conf).read_text("ascii")
         for node in self.nodes:
             node.stop()
@@ -49,16 +54,16 @@ class Ring:
                 text = text.replace(three_nodes.NODE.format(n=node.number), "")
             text = text.replace(f"127.0.0.{node.number}", self.network.address(node))
         for node in nodes:
-            totem = (f"transport: {'udpu' if label == KERNEL_UDP else self.network.transport}\n"
-                     f"    poll_core: {poll_cpu(node)}\n    idle: {self.network.idle}")
+            totem = (f"transport: {kernel if label == KERNEL_UDP else self.network.transport}\n"
+                     f"    poll_core: {poll_cpu(node)}\n    idle: {self.network.idle}{crypto}")
             node.own_conf = os.path.join(node.dir, "corosync.conf")
             Path(node.own_conf).write_text(
                 text.replace("transport: udpu", totem) + self.network.prepare(node, label),
                 "ascii")
 
-    def restart(self, nodes: list[Node], label: str) -> None:
+    def restart(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
         """Forms a ring of these nodes alone."""
-        self.configure(nodes, label)
+        self.configure(nodes, label, key)
         members = ",".join(str(node.number) for node in nodes)
         for node in nodes:
             node.start(self.conf)
@@ -97,9 +102,20 @@ def measure(pair: list[Node]) -> list[float]:
     return [latency["p50"] / 1000, latency["p99"] / 1000, *rates]
 
 
+def measure_encrypted(ring: Ring, pair: list[Node], label: str) -> float:
+    """The value for ENCRYPTED_ROW, with the cipher and hash of `coronet init`."""
+    key = Path(ring.conf).with_name("authkey")
+    key.touch(0o600)
+    key.write_bytes(os.urandom(256))
+    ring.restart(pair, label, key)
+    report = bench(pair, f"throughput --size={LONG} --duration={SECONDS}", "receive")[1]
+    return float(report["received"]["msgs_per_s"]) * LONG / 1e6
+
+
 def compare(ring: Ring, rounds: int) -> None:
     """The transports take turns, so that other load on the host falls on both."""
     labels, pair = ring.network.contenders, ring.nodes[:2]
+    rows = (*ROWS, ENCRYPTED_ROW) if ring.network.transport == "rdma" else ROWS
     title(f"{' and '.join(labels)} beside kernel UDP")
     say("a cluster of two nodes: from a client on one to a client on the other")
     say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
@@ -107,13 +123,15 @@ def compare(ring: Ring, rounds: int) -> None:
     for label in [*results] * rounds:
         ring.restart(pair, label)
         results[label].append(measure(pair))
+        if ENCRYPTED_ROW in rows:
+            results[label][-1].append(measure_encrypted(ring, pair, label))
     for label in labels:
         print()
         say(f"{'':30}{label:>16}{KERNEL_UDP:>14}{'ratio':>8}")
-        for i, row in enumerate(ROWS):
+        for i, row in enumerate(rows):
             ours, udp = (statistics.median(turn[i] for turn in results[of])
                          for of in (label, KERNEL_UDP))
-            digits = 1 if row.endswith("[us]") else 0
+            digits = 1 if row.endswith("]") else 0
             say(f"{row:30}{ours:16,.{digits}f}{udp:14,.{digits}f}{ours / udp:8.2f}")
     print()
     say(ring.network.caveat)

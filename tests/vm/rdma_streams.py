@@ -200,5 +200,5 @@ def parts(g, args):
              for cipher in (CBC, GCM)]
             + [(f"streams, upgrade from {version}, {cipher}",
                 lambda v=version, c=cipher: upgrade(g, args, v, c))
-               for version in release.since("0.4.0")
-               for cipher in ((CLEAR, CBC, GCM) if version == release.NEWEST else (CBC,))])
+               for version, cipher in (("0.5.0", CLEAR), ("0.5.0", CBC), ("0.5.0", GCM),
+                                       ("0.4.0", CBC))])

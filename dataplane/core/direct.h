@@ -20,7 +20,7 @@
 /** Longest wait for the queue of one node, while others have room. */
 #define CN_CORE_NODE_WAIT CN_MS(2)
 /** Longest wait for a device that takes nothing. */
-#define CN_CORE_DEVICE_WAIT CN_MS(250)
+#define CN_CORE_DEVICE_WAIT CN_SEC(1)
 
 struct cn_core;
 

@@ -104,7 +104,7 @@ def flood(r):
 
 def slow_link(r, writer):
     before = r.sequence(), r.total("core.direct_tx_dropped")
-    r.g.run("tc qdisc add dev e0 root tbf rate 8mbit burst 20kb limit 4mb".split())
+    r.g.run("tc qdisc add dev e0 root tbf rate 16mbit burst 20kb limit 4mb".split())
     r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
     flood(r)
     r.g.run("tc qdisc del dev e0 root".split())

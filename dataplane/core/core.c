@@ -473,6 +473,17 @@ static void count_latencies(struct cn_core *c)
 	}
 }
 
+static void look_for_stall(struct cn_core *c, cn_ns now)
+{
+	const struct cn_ring *r = cn_totem_ring(c->totem);
+
+	if (cn_stall_has_news(&c->stall, c->totem_stats, r) &&
+		c->conf.transport_ops->stalled != NULL &&
+		cn_stall_look(&c->stall, c->totem_stats, r, c->conf.totem.retransmit_ns, now)) {
+		c->conf.transport_ops->stalled(c->conf.transport, now);
+	}
+}
+
 uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 {
 	uint32_t work = 0;
@@ -497,11 +508,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 		cn_totem_on_time(c->totem, now);
 		work++;
 	}
-	if (c->conf.transport_ops->stalled != NULL &&
-		cn_stall_look(&c->stall, c->totem_stats, cn_totem_ring(c->totem),
-			c->conf.totem.retransmit_ns, now)) {
-		c->conf.transport_ops->stalled(c->conf.transport, now);
-	}
+	look_for_stall(c, now);
 	if (now >= c->check_at && is_in_doubt(c)) {
 		check_link(c, false);
 	}

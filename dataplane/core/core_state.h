@@ -39,6 +39,7 @@ struct cn_core {
 	cn_ns progress_at; /**< next run of conf.progress */
 	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
 	bool quit;
+	bool sent_burst;  /**< a full one of conf.totem.burst, since stepper.c has last looked */
 	bool worked;      /**< the step before found work */
 	bool reads_clock; /**< steps run in real time, not in the simulator's */
 	bool link_up;

@@ -28,6 +28,9 @@ uint32_t cn_outbox_send(struct cn_core *c, uint32_t n)
 	if (c->pacer.rate_mbit != 0) {
 		cn_pacer_sent(&c->pacer, c->outbox, done, c->now);
 	}
+	if (CN_UNLIKELY(done >= c->conf.totem.burst)) {
+		c->sent_burst = c->conf.totem.burst != 0;
+	}
 	for (uint32_t i = 0; i < done; i++) {
 		frame_put(c, c->outbox[i].frame);
 	}

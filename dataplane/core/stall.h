@@ -37,4 +37,12 @@ struct cn_stall {
 bool cn_stall_look(struct cn_stall *s, const struct cn_totem_stats *stats,
 	const struct cn_ring *ring, cn_ns retransmit_ns, cn_ns now);
 
+/** @return false: cn_stall_look() has nothing to do, as in most steps. @role data */
+static inline bool cn_stall_has_news(
+	const struct cn_stall *s, const struct cn_totem_stats *stats, const struct cn_ring *ring)
+{
+	return ring == NULL || (s->ringless_since | (stats->token_retx ^ s->token_retx) |
+				       (stats->mcast_retx ^ s->mcast_retx)) != 0;
+}
+
 #endif

@@ -77,37 +77,29 @@ static CN_NOINLINE void disarm(struct cn_stepper *s)
 	s->armed = false;
 }
 
-static bool has_sent_burst(const struct cn_core *c, uint64_t tx_frames_before)
-{
-	return c->stats.tx_frames - tx_frames_before >
-	       c->conf.totem.burst - UINT64_C(1); /* 0: never */
-}
-
 /** A step sends a few bursts, and the next call may be far off. @return the work of further steps
  */
 static CN_NOINLINE uint32_t send_on(struct cn_core *c)
 {
 	uint32_t work = 0;
-	uint64_t before;
-	uint32_t n = 0;
 
-	do {
-		before = c->stats.tx_frames;
+	for (uint32_t n = 0; n < FURTHER_STEPS && c->sent_burst && !c->quit; n++) {
+		c->sent_burst = false;
 		work += cn_core_step(c, cn_clock_now());
-	} while (++n < FURTHER_STEPS && !c->quit && has_sent_burst(c, before));
+	}
+	c->sent_burst = false;
 	return work;
 }
 
 int cn_stepper_step(struct cn_stepper *s, cn_ns now)
 {
-	uint64_t before = s->core->stats.tx_frames;
 	uint32_t work;
 
 	if (s->armed) {
 		disarm(s);
 	}
 	work = cn_core_step(s->core, now);
-	if (CN_UNLIKELY(has_sent_burst(s->core, before)) && !s->core->quit) {
+	if (CN_UNLIKELY(s->core->sent_burst)) {
 		work += send_on(s->core);
 	}
 	if (CN_UNLIKELY(s->core->quit)) {

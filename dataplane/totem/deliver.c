@@ -175,10 +175,12 @@ void cn_deliver_run(struct cn_totem *t)
 	}
 }
 
-void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
+static CN_ALWAYS_INLINE void free_frames(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
 {
 	cn_assert((uint32_t)(seq - r->win.low) < CN_WINDOW_SLOTS);
-	cn_pack_rx_release(&t->rx, seq);
+	if (t->rx.in_place.sender != NULL) {
+		cn_pack_rx_release(&t->rx, seq);
+	}
 	for (uint32_t at = r->win.low; at != seq;) {
 		struct cn_frame *f = cn_window_take(&r->win, ++at);
 
@@ -190,6 +192,11 @@ void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
 	r->last_released = seq;
 }
 
+void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
+{
+	free_frames(t, r, seq);
+}
+
 void cn_deliver_release(struct cn_totem *t, uint32_t seq)
 {
 	struct cn_ring *r = t->ring;
@@ -199,7 +206,7 @@ void cn_deliver_release(struct cn_totem *t, uint32_t seq)
 		seq = t->rx.in_place.seq - 1;
 	}
 	if (cn_seq_lt(r->last_released, seq)) {
-		cn_deliver_free(t, r, seq);
+		free_frames(t, r, seq);
 	}
 }
 

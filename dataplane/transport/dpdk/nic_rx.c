@@ -84,6 +84,9 @@ static bool is_sum_right(
 	}
 	s = (struct cn_netsum){
 		.acc = cn_netwire_pseudo(pk->family, pk->src, pk->dst, CN_NETWIRE_PROTO_UDP, left)};
+	if (CN_LIKELY(pk->end <= m->data_len)) {
+		return cn_netsum_end(s.acc + cn_netsum_bytes(udp, left)) == 0;
+	}
 	for (; m != NULL && left != 0; m = m->next) {
 		uint32_t n;
 		if (off >= m->data_len) {

@@ -26,8 +26,8 @@ SECONDS = 0.5
 START_SECONDS = 60
 RUNS = itertools.count(1)
 ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
-        "messages of 64 B per second", "messages of 1 KB per second")
-ENCRYPTED_ROW, LONG = "64 KiB, encrypted [MB/s]", 65536
+        "messages of 64 B per second", "messages of 1 KB per second", "64 KiB, encrypted [MB/s]")
+LONG = 65536
 
 
 def poll_cpu(node: Node) -> int:
@@ -57,9 +57,9 @@ class Ring:
             totem = (f"transport: {kernel if label == KERNEL_UDP else self.network.transport}\n"
                      f"    poll_core: {poll_cpu(node)}\n    idle: {self.network.idle}{crypto}")
             node.own_conf = os.path.join(node.dir, "corosync.conf")
-            Path(node.own_conf).write_text(
-                text.replace("transport: udpu", totem) + self.network.prepare(node, label),
-                "ascii")
+            sections = self.network.prepare(node, label, key is not None)
+            Path(node.own_conf).write_text(text.replace("transport: udpu", totem) + sections,
+                                           "ascii")
 
     def restart(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
         """Forms a ring of these nodes alone."""
@@ -95,7 +95,7 @@ def bench(pair: list[Node], *modes: str) -> list[Any]:
 
 
 def measure(pair: list[Node]) -> list[float]:
-    """One value for each of ROWS."""
+    """One value for each of ROWS but the last."""
     latency = bench(pair, f"pingpong --duration={SECONDS} --warmup=0", "echo")[0]["latency_ns"]
     rates = [bench(pair, f"throughput --size={size} --duration={SECONDS}", "receive")[1]
              ["received"]["msgs_per_s"] for size in (64, 1024)]
@@ -103,7 +103,7 @@ def measure(pair: list[Node]) -> list[float]:
 
 
 def measure_encrypted(ring: Ring, pair: list[Node], label: str) -> float:
-    """The value for ENCRYPTED_ROW, with the cipher and hash of `coronet init`."""
+    """The value for the last of ROWS, with the cipher and hash of `coronet init`."""
     key = Path(ring.conf).with_name("authkey")
     key.touch(0o600)
     key.write_bytes(os.urandom(256))
@@ -115,20 +115,17 @@ def measure_encrypted(ring: Ring, pair: list[Node], label: str) -> float:
 def compare(ring: Ring, rounds: int) -> None:
     """The transports take turns, so that other load on the host falls on both."""
     labels, pair = ring.network.contenders, ring.nodes[:2]
-    rows = (*ROWS, ENCRYPTED_ROW) if ring.network.transport == "rdma" else ROWS
     title(f"{' and '.join(labels)} beside kernel UDP")
     say("a cluster of two nodes: from a client on one to a client on the other")
     say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
     results: dict[str, list[list[float]]] = {label: [] for label in (KERNEL_UDP, *labels)}
     for label in [*results] * rounds:
         ring.restart(pair, label)
-        results[label].append(measure(pair))
-        if ENCRYPTED_ROW in rows:
-            results[label][-1].append(measure_encrypted(ring, pair, label))
+        results[label].append([*measure(pair), measure_encrypted(ring, pair, label)])
     for label in labels:
         print()
         say(f"{'':30}{label:>16}{KERNEL_UDP:>14}{'ratio':>8}")
-        for i, row in enumerate(rows):
+        for i, row in enumerate(ROWS):
             ours, udp = (statistics.median(turn[i] for turn in results[of])
                          for of in (label, KERNEL_UDP))
             digits = 1 if row.endswith("]") else 0

@@ -17,6 +17,7 @@ DPDK_MIB = 96
 # The daemon's other buffers, and the queues of its clients.
 QUEUES_MIB = 64
 DPDK = """dpdk {{
+    form: {form}
     memory: {memory}
     hugepages: {hugepages}
     port {{
@@ -68,7 +69,7 @@ class Network(ABC):
         """The node's IPv4 address."""
 
     @abstractmethod
-    def prepare(self, node: Node, label: str) -> str:
+    def prepare(self, node: Node, label: str, encrypted: bool) -> str:
         """Readies a stopped node for a contender or for KERNEL_UDP. Returns what its
         configuration needs besides."""
 
@@ -137,7 +138,7 @@ class Namespaces(Network):
     def address(self, node: Node) -> str:
         return f"192.0.2.{node.number}"
 
-    def prepare(self, node: Node, label: str) -> str:
+    def prepare(self, node: Node, label: str, encrypted: bool) -> str:
         run(*node.enter, *"ip -4 address flush dev eth0".split())
         # Beside a packet socket the kernel would answer the ring's packets too.
         if self.is_root or label == KERNEL_UDP:
@@ -150,7 +151,8 @@ class Namespaces(Network):
             device = (f"net_memif0,role={'server' if node.number == 1 else 'client'},"
                       f"socket={memif_socket(node)},socket-abstract=no")
         return DPDK.format(memory=DPDK_MIB, hugepages="yes" if self.has_pages else "no",
-                           device=device, address=self.address(node))
+                           form="knet" if encrypted else "udpu", device=device,
+                           address=self.address(node))
 
 
 class SoftRoce(Network):
@@ -171,7 +173,7 @@ class SoftRoce(Network):
     def address(self, node: Node) -> str:
         return f"10.9.0.{9 + node.number}"
 
-    def prepare(self, node: Node, label: str) -> str:
+    def prepare(self, node: Node, label: str, encrypted: bool) -> str:
         # Two busy real-time threads would leave a starting node nothing of the guest's two CPUs.
         system = "system {\n    sched_rr: no\n}\n"
         rdma = f"rdma {{\n    device: rxe{node.number - 1}\n}}\n"

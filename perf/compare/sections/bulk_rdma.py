@@ -19,27 +19,33 @@ from section import BASELINE, CORONET, Ratio, Run, Section, Skipped, Void
 
 CIPHERS = {CLEAR: "in the clear", GCM: "AES-GCM", CBC: "aes256, sha256"}
 WRITE, MESSAGE = "a durable write of 256 KiB to two peers", "messages of 64 KiB"
-REQUESTS, DROPPED, RATE = "[work requests]", "dropped by the sender [datagrams]", "[MB/s]"
+STREAM, REST = "for its data [work requests]", "tokens, heartbeats, records [work requests]"
+DROPPED, RATE = "dropped by the sender [datagrams]", "[MB/s]"
 PERFTEST = "perftest"
 MESSAGE_BYTES = 65536
 # One work request each, since only bundles and datagrams are long here. A baseline may lack some.
 SENDS = ("tx_bundles", "tx_ud", "tx_rc", "tx_group")
 
 
-def counts(ring: Ring) -> tuple[int, int]:
-    """All work requests of node 1's daemon, and the direct datagrams that it has dropped."""
+def counts(ring: Ring) -> Figures:
+    """What node 1's daemon has sent and dropped so far."""
     time.sleep(0.5)  # the statistics page is renewed at intervals
-    return (sum(ring.stat(1, name) or 0 for name in SENDS),
-            ring.counter(1, "core.direct_tx_dropped"))
+    sent = {name: ring.stat(1, name) or 0 for name in SENDS}
+    unbundled = ring.stat(1, "tx_unbundled")
+    if unbundled is None:  # a baseline without bundles
+        unbundled = ring.counter(1, "core.direct_tx")
+    stream = sent["tx_bundles"] + unbundled
+    return {STREAM: stream, REST: sum(sent.values()) - stream,
+            DROPPED: ring.counter(1, "core.direct_tx_dropped")}
 
 
 def writes(ring: Ring, writer: Program, count: int) -> Figures:
     before = counts(ring)
     done, failed = rdma_streams.write(writer, count, window=1)
-    after = counts(ring)
     if failed:
         raise Void(f"{failed} writes have failed")
-    return {REQUESTS: (after[0] - before[0]) / done, DROPPED: after[1] - before[1]}
+    return {name: (value - before[name]) / (1 if name == DROPPED else done)
+            for name, value in counts(ring).items()}
 
 
 def messages(run: Run, ring: Ring) -> Figures:
@@ -98,7 +104,7 @@ def measure(run: Run) -> None:
                                  system)
     except kernel.Unavailable as reason:
         raise Skipped(f"there is no guest: {reason}") from None
-    run.note("The work requests include the tokens and heartbeats of that time.")
+    run.note("Tokens and heartbeats go by the clock, so a slow guest has more for each write.")
 
 
 SECTION = Section("bulk-rdma", "long writes and messages over soft RoCE in QEMU", measure, 300,

@@ -145,7 +145,7 @@ int cn_cmd_rdma(int argc, char **argv);
  * `coronet doctor`: whether this host suits a configuration. Parameters and result as above.
  *
  * @return enum cn_cmd_status: CN_CMD_FAILED if something is to be changed
- * @role any
+ * @role control
  */
 int cn_cmd_doctor(int argc, char **argv);
 

@@ -72,7 +72,7 @@ def check_service(ring, build, meanwhile=lambda: None):
     """A client's requests are applied once: during meanwhile(), and before and after its replica
     is killed."""
     def applied():
-        return int(replicas[1].ask("state", r"(?m)^(\d+) ")[1])
+        return int(replicas[1].ask("state", r"(?m)^(\d+) ", repeat=True)[1])
 
     programs, prefix = os.path.join(build, "tests", "integration"), f"/run/chain-{ring.model}"
     addresses, key = {node: f"127.0.0.1:{7100 + node}" for node in NODES}, f"{prefix}.key"

@@ -89,16 +89,16 @@ def write(writer, count, size=WRITE, window=2):
 
 
 def flood(r):
-    """A member of node 1 offers far more than the link carries."""
+    """A member of node 1 offers far more than the link carries, without a stream's window. A peer
+    that falls a whole queue behind the other loses datagrams, but the other must get them all."""
     argv = [os.path.join(r.build, "tests", "integration", "layer_member"), "datagrams"]
     members = [durable_book.Program(r, f"{i}-flood", argv, r.env(i)) for i in NODES]
     members[0].ask("status", f"members={len(NODES)} ", repeat=True)
-    dropped = r.counter(1, "core.direct_tx_dropped")
+    waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
     members[0].ask("direct 200 0", "members=")
-    members[0].ask("status", "unsent=0", repeat=True)
-    for member in members[1:]:
-        r.expect(r.counter(1, "core.direct_tx_dropped") == dropped, "the sender has dropped some")
-        member.ask("status", " wrong=0 .* d1=200 ", repeat=True)
+    while "200" not in (got := [m.ask("status", r" wrong=0 .* d1=(\d+) ")[1] for m in members[1:]]):
+        r.expect(time.monotonic() < deadline, f"the peers have got {got} of 200 datagrams")
+    r.expect(r.counter(1, "core.direct_tx_waits") > waits, "the link was never full")
     durable_book.kill_all(members)
 
 
@@ -106,11 +106,10 @@ def slow_link(r, writer):
     before = r.sequence(), r.total("core.direct_tx_dropped")
     r.g.run("tc qdisc add dev e0 root tbf rate 16mbit burst 20kb limit 4mb".split())
     r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
+    r.expect(r.total("core.direct_tx_dropped") == before[1], "a sender has dropped datagrams")
     flood(r)
     r.g.run("tc qdisc del dev e0 root".split())
-    r.expect(r.counter(1, "core.direct_tx_waits"), "the link was never full")
-    r.expect((r.sequence(), r.total("core.direct_tx_dropped")) == before,
-             "the slow link has cost the ring, or a sender has dropped datagrams")
+    r.expect(r.sequence() == before[0], "the slow link has cost the ring")
 
 
 def delayed_multicast(r, writer):

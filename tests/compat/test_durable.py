@@ -11,11 +11,11 @@ import sys
 
 import release
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
-from ledger import Ledgers  # noqa: E402
+from ledger import QUICK, Ledgers  # noqa: E402
 from replica_faults import IS_DATAGRAM, drop  # noqa: E402
 
 
@@ -23,7 +23,7 @@ class Upgraded(Ledgers):
     """The release's ledger.c, on nodes that begin with the release."""
 
     def __init__(self, args, **options):
-        super().__init__(args, kind=args.old.kind(),
+        super().__init__(args, kind=args.old.kind(), totem=QUICK,
                          options={"size": 65536, "retention": 1, **options})
         self.libraries = {}
         self.program = args.old.compile(
@@ -219,7 +219,7 @@ def sessions(args):
         group.program, group.libraries = programs[args.old], {"LD_LIBRARY_PATH": args.old.libdir}
         expect(group.launch(3).process.wait(release.PATIENCE) == 1
                and "later format" in group.errors(3), group.errors(3))
-        expect(contents() == before, "0.3.0 has changed a directory of format 2")
+        expect_safe(contents() == before, "0.3.0 has changed a directory of format 2")
 
         group.start(3, dir=f"{group.disk(3)}/empty", id=4)
         group.wait_mode("ordered")

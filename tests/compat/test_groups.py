@@ -14,7 +14,7 @@ import release
 import groupcheck
 import netns
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 
 sys.path.insert(0, os.path.join(release.ROOT, "apps", "examples"))
 
@@ -44,7 +44,7 @@ def groups(args):
     """Members with today's libraries on the daemons of both versions, through a partition."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
     kinds[1].libdir = args.new.libdir
-    with vsrun.Run(args.build, kind=kinds, extra=release.VOTEQUORUM) as run:
+    with vsrun.Run(args.build, kind=kinds, extra=release.VOTEQUORUM, quick=True) as run:
         run.up()
         one, _, three = members = [groupcheck.Member(run, i) for i in run.nodes]
         for m in members:
@@ -136,9 +136,9 @@ def replicas(args):
             books.write_everywhere()
         consoles = list(books.running.values())
         states = final_states(consoles, "book")
-        expect(len(set(states)) == 1, f"the books differ: {states}")
+        expect_safe(len(set(states)) == 1, f"the books differ: {states}")
         lost = [q for q in books.acknowledged if f":buy:{q}@" not in states[0]]
-        expect(not lost, f"acknowledged orders {lost} are not in {states[0]}")
+        expect_safe(not lost, f"acknowledged orders {lost} are not in {states[0]}")
         for status in (console.status() for console in consoles):
             expect(status["refused"] == status["rollbacks"] == "0", f"a replica has {status}")
         return f"{len(books.acknowledged)} acknowledged orders, none lost"

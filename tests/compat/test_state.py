@@ -22,7 +22,8 @@ def opens(reader, folder):
     expected = expected_in(folder)
     for node in stored_state.NODES:
         found = stored_state.open_state(reader, folder, node)
-        release.require([f"node {node}: {line}" for line in stored_state.losses(expected, found)])
+        if lost := stored_state.losses(expected, found):
+            raise vsrun.Unsafe(f"node {node}: " + "\n  ".join(lost))
     return (f"{len(expected['keys'])} keys, ring {expected['ring']}, "
             f"{expected['expected votes']} expected votes")
 

@@ -112,7 +112,7 @@ def check_features(run):
 def rolling(args):
     steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
     first = args.old.name == "0.1.0"  # it has no knet, and no parked token
-    with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
+    with vsrun.Run(args.build, 3, quick=True, seed=args.seed, kind=args.old.kind(),
                    transport="udpu" if first else netns.Knet(2, "openssl"),
                    extra=release.VOTEQUORUM + ("" if first else GCM)) as run:
         run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
@@ -148,7 +148,7 @@ def af_xdp(args, is_tunnel):
     kind = args.old.kind(cls=netns.CoronetXdp)
     kind.device = "vx0" if is_tunnel else "eth0"
     load = ("--rate", args.rate, "--max", 12000)
-    with vsrun.Run(args.build, 2, seed=args.seed, kind=kind) as run:
+    with vsrun.Run(args.build, 2, quick=True, seed=args.seed, kind=kind) as run:
         for i, node in run.cluster.nodes.items():
             run.cluster.run(i, ["sh", "-ec", TUNNEL.format(me=i, peer=3 - i, address=node.addr)
                                 if is_tunnel else FIREWALL])
@@ -172,7 +172,7 @@ def long_messages(args, cls, keys, extra):
     load = ("--rate", 20, "--max", 200_000)
     kinds = {1: args.new.kind(cls=cls), 2: args.old.kind(cls=cls), 3: netns.Corosync()}
     with vsrun.Run(args.build, 3, {"token": 10000, **keys}, seed=args.seed, kind=kinds, extra=extra,
-                   transport=netns.Knet(crypto="openssl")) as run:
+                   transport=netns.Knet(crypto="openssl"), quick=True) as run:
         run.up()
         for nodeid in run.nodes:
             run.client(nodeid, *load)
@@ -197,14 +197,14 @@ def safe_flood(args):
     """Today's node packs SAFE messages together, and the release's delivers each as SAFE."""
     count = 20_000
     bench = [os.path.join(args.build, "apps", "bench", "coronet-bench"), "--members=2"]
-    with vsrun.Run(args.build, 2, seed=args.seed, kind=args.new.kind()) as run:
+    with vsrun.Run(args.build, 2, quick=True, seed=args.seed, kind=args.new.kind()) as run:
         run.cluster.nodes[2].kind = args.old.kind()
         run.up()
         check_features(run)
         receiver = run.cluster.popen(2, [*bench, "receive"], stdout=subprocess.DEVNULL)
         run.cluster.run(1, [*bench, "integrity", "--safe", "--size=64", f"--count={count}"])
         if receiver.wait(release.PATIENCE) != 0:
-            raise vsrun.Failed("the release's node has lost or damaged messages")
+            raise vsrun.Unsafe("the release's node has lost or damaged messages")
         vsrun.wait_for(lambda: run.figures(2)["srp.safe_delivered"] >= count, release.PATIENCE,
                        "the release's node has not delivered them as SAFE")
         return f"{count} messages in {run.figures(2)['srp.mcast_rx']} frames"
@@ -219,7 +219,7 @@ def af_xdp_under_ipsec(args):
     for device, directions, order in cases if args.full else cases[:1]:
         kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
         kinds[1].device = device
-        with vsrun.Run(args.build, 2, kind=kinds) as run:
+        with vsrun.Run(args.build, 2, quick=True, kind=kinds) as run:
             for node, direction in itertools.product(run.cluster.nodes.values(), directions):
                 node.ip(*f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp".split())
             for nodeid in order:

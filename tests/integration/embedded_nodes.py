@@ -49,7 +49,7 @@ def answers(run, group):
 def guest(args, dpdk):
     """The daemon's defaults for scheduling are in the file, and a log file that cannot be made."""
     kind = kind_of(args, dpdk)
-    with netns.Cluster({1: kind}, totem=vsrun.QUICK, system={"sched_rr": None, "priority": "max"},
+    with netns.Cluster({1: kind}, system={"sched_rr": None, "priority": "max"},
                        extra="logging {\n\tto_logfile: yes\n\tlogfile: /none/log\n}\n") as cluster:
         node = cluster.nodes[1]
         done = cluster.run(1, [program(args, "tests", "integration", "embedded_guest"), node.conf,

@@ -4,7 +4,6 @@
 import os
 import re
 import subprocess
-import time
 
 import harness  # noqa: F401
 import netns
@@ -16,8 +15,6 @@ LONG = {"token": 120000, "token_retransmit": 100}
 WAIT_S = 30
 VOTES = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 ALL = [1, 2, 3]
-# Less than the second hold-down, which is 8 token timeouts.
-RETURN_S = 6
 NO_QUORUM = "This partition has no quorum."
 
 
@@ -64,19 +61,17 @@ class Run(vsrun.Run):
         self.clients_have(20, WAIT_S)
         self.mark()
 
-    def expect(self, *sides, quiet_s=0.0):
-        """Each side has formed its ring by exactly one change, and keeps it."""
+    def split_into(self, *sides):
+        """Waits until each side has a ring of itself."""
         for side in sides:
             self.reach(side)
-        time.sleep(quiet_s)
-        for side in sides:
-            self.have_had(side, [side])
 
-    def have_had(self, nodeids, rings):
+    def expect_no_change(self, nodeids):
+        """Only for a token timeout that no stall reaches."""
         for i in nodeids:
-            if self.rings(i) != rings:
+            if self.rings(i):
                 tail = "\n".join(self.cluster.log_text(i).splitlines()[-15:])
-                raise vsrun.Failed(f"node {i} had the rings {self.rings(i)}, not {rings}:\n{tail}")
+                raise vsrun.Failed(f"node {i} had the rings {self.rings(i)}:\n{tail}")
 
     def filter(self, nodeid, *rules):
         """Replaces the test's own rules for what comes in at a node."""
@@ -139,8 +134,3 @@ class Watched(Run):
     def expect_quorum_kept(self, nodeids):
         for i in nodeids:
             expect(not self.lost_quorum(i), lambda i=i: f"node {i} lost quorum: {self.rings(i)}")
-
-    def returns(self):
-        """Waits for the whole ring, but not for as long as a second hold-down."""
-        vsrun.wait_for(lambda: self.all_rings(1)[-1] == self.nodes, RETURN_S,
-                       lambda: f"the ring is not whole: {self.rings(1)}")

@@ -69,7 +69,7 @@ class Member:
 
 def need(holds, member, event, rule):
     if not holds:
-        raise vsrun.Failed(f"node {member.nodeid}: {rule}: {event}")
+        raise vsrun.Unsafe(f"node {member.nodeid}: {rule}: {event}")
 
 
 def check_stream(m):

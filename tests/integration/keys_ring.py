@@ -20,8 +20,7 @@ class Ring(netns.Cluster):
     def __init__(self, args, n=3, kinds=None, **kw):
         kind = netns.Coronet.of_build(args.build)
         self.clients = {}
-        super().__init__(kinds or {i: kind for i in range(1, n + 1)},
-                         totem={"token": 600}, **kw)
+        super().__init__(kinds or {i: kind for i in range(1, n + 1)}, **kw)
 
     def call(self, node, *argv, **kw):
         """A keyscall.py in a node."""
@@ -58,7 +57,7 @@ class Ring(netns.Cluster):
             if all(d == dumps[0] for d in dumps) and (keys is None or keys(dumps[0])):
                 return dumps[0]
             if time.monotonic() > until:
-                raise vsrun.Failed("keys differ:\n" + "\n--\n".join(d[:2000] for d in dumps))
+                raise vsrun.Unsafe("keys differ:\n" + "\n--\n".join(d[:2000] for d in dumps))
             time.sleep(0.1)
 
     def tracker(self, node):

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import netns
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 
 # The rules for large clusters still apply when one of so many nodes is missing.
 FEWEST = 34
@@ -42,7 +42,8 @@ def started(build, nodes, kind=None, realtime=False):
 def log_of(client):
     """How many messages a client has got, and a digest of them in their order."""
     messages = [line.split(" ", 2)[2] for line in client.lines() if line.startswith("M ")]
-    expect(all(m.split()[-1] == "1" for m in messages), f"node {client.nodeid} got wrong bytes")
+    expect_safe(all(m.split()[-1] == "1" for m in messages),
+                f"node {client.nodeid} got wrong bytes")
     return len(messages), hashlib.sha256("".join(messages).encode()).hexdigest()
 
 
@@ -57,7 +58,7 @@ def keep_one_ring(run, seconds):
     run.finish(PATIENCE_S)
     expect(wait_ring(run) == ring, "the ring has changed")
     logs = {log_of(client) for client in run.clients}
-    expect(len(logs) == 1, f"the clients' logs differ: {sorted(logs)}")
+    expect_safe(len(logs) == 1, f"the clients' logs differ: {sorted(logs)}")
     sent = sum(line.startswith("S ") for client in run.clients for line in client.lines())
     got = logs.pop()[0]
     expect(got == sent >= len(run.nodes), f"{got} of {sent} messages were delivered")

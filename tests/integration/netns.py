@@ -28,7 +28,7 @@ import sys
 import time
 
 import isolate
-from checks import NotRun
+from checks import NotRun, Unsafe
 from clusterconf import Knet, conf_text
 
 PREFIX = "10.77.0"
@@ -47,6 +47,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 class NetnsError(Exception):
     """A node could not be set up, or a daemon did not do what was asked of it."""
+
+
+class Crashed(NetnsError, Unsafe):
+    """A daemon has ended that nobody ended, or a sanitizer has found a fault in it."""
 
 
 class Kind:
@@ -251,8 +255,7 @@ class Node:
         return max(self.kind.links, len(self.addrs))
 
     def enter_argv(self, argv):
-        return ["nsenter", "-t", str(self.holder.pid), "-m", "-n", "-i", "-u", "--",
-                *argv]
+        return ["nsenter", "-t", str(self.holder.pid), "-m", "-n", "-i", "-u", "--", *argv]
 
     def make(self):
         """Creates the namespaces, held open by a process that sleeps."""
@@ -341,7 +344,6 @@ class Node:
                 f"table inet faults {{\n{chains}}}\n")
         _run(self.enter_argv(["nft", "-f", "-"]), input=text)
 
-
     def rules_apply_outside(self, rules_in, rules_out):
         """The same at the bridge: a packet socket sees what comes before any filter of the node."""
         lines = "".join(f"    {where} \"cn{'vw'[link]}{self.id}\" {r}\n" for link in self.addrs
@@ -420,8 +422,7 @@ class Cluster:
         for node in self._pick(nodeids):
             if self.alive(node.id):
                 continue
-            log = open(node.log, "ab")
-            with log:
+            with open(node.log, "ab") as log:
                 node.daemon = subprocess.Popen(
                     node.enter_argv([*prefix, *node.kind.argv(node)]), stdin=subprocess.DEVNULL,
                     stdout=log, stderr=log, env=self.env(node.id), cwd=node.dir)
@@ -528,7 +529,7 @@ class Cluster:
             else:
                 result[i] = json.loads(out)
         if bad:
-            raise NetnsError("\n".join(bad))
+            raise (NetnsError if all(map(self.alive, procs)) else Crashed)("\n".join(bad))
         return result
 
     # --- clients -------------------------------------------------------------------------------
@@ -707,7 +708,7 @@ class Cluster:
             report = re.search(r"^.*((WARNING|ERROR): \w+Sanitizer|runtime error:)(.*\n){0,30}",
                                self.log_text(nodeid), re.M)
             if report:
-                raise NetnsError(f"node {nodeid}: {report[0]}")
+                raise Crashed(f"node {nodeid}: {report[0]}")
 
     # --- helpers -------------------------------------------------------------------------------
 

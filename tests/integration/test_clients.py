@@ -51,7 +51,7 @@ def counter(run, node, name):
 
 def stopped_a_while(args):
     """5 s without taking anything, under full load: slower for all, and nothing is lost."""
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed) as run:
         run.up()
         receiver = run.client(3, "--brief", "--count", 0)
         run.joined()
@@ -71,14 +71,14 @@ def stopped_a_while(args):
                 raise vsrun.Failed(f"client of node {c.nodeid} ended so: {c.tail()}")
             bad = [who for who, (_, _, good) in h.items() if not good]
             if bad:
-                raise vsrun.Failed(f"client of node {c.nodeid}: a hole in what came from {bad}")
+                raise vsrun.Unsafe(f"client of node {c.nodeid}: a hole in what came from {bad}")
         for s in senders:
             # Whoever leaves first does not get what comes behind its leave.
             mine = [seq for (_, pid), (_, seq, _) in heard[0].items() if pid == s.proc.pid]
             theirs = [seq for (_, pid), (_, seq, _) in heard[-1].items() if pid == s.proc.pid]
             own = brief(s)[s.nodeid, s.proc.pid][1]
             if mine + theirs != [own, own]:
-                raise vsrun.Failed(f"of {own} messages of node {s.nodeid} came {mine + theirs}")
+                raise vsrun.Unsafe(f"of {own} messages of node {s.nodeid} came {mine + theirs}")
         run.stop()
         total = sum(seq for _, seq, _ in heard[0].values())
         return (f"{total} messages of 64 bytes, none lost; {peak >> 20} MiB waited, the ring was "
@@ -90,7 +90,7 @@ def stopped_too_long(args):
     extra = "ipc {\n\tclient_patience: 2000\n\tclient_backlog: 16\n}\n"
     if args.full:
         extra = ""  # all as it is without a word in the file
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed, extra=extra) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed, extra=extra) as run:
         run.up()
         receiver = run.client(3, "--brief", "--count", 0)
         watcher = run.client(2, "--brief", "--count", 0)
@@ -127,7 +127,7 @@ def idle_handles(args):
     another client works. perf/compare/compare reports that client's latency."""
     count, round_trips = 1000, 200
     bench = os.path.join(args.build, "apps", "bench", "coronet-bench")
-    with vsrun.Run(args.build, 1, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
         run.up()
         work = [bench, "latency", "--count", str(round_trips), "--warmup", "0"]
         run.cluster.run(1, work)  # first use of every path
@@ -157,7 +157,7 @@ def idle_handles(args):
 
 def killed_clients(args):
     """Clients that die while they send: the others see PROCDOWN, and the same messages."""
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed) as run:
         run.up()
         for i in run.nodes:
             run.client(i, "--rate", 200)
@@ -177,14 +177,14 @@ def killed_clients(args):
         heard = set(vscheck.Log(run.clients[0].path).messages())
         for victim in (vscheck.Log(c.path) for c in run.clients if c.killed):
             if victim.sent and (*victim.me, max(victim.sent)) not in heard:
-                raise vsrun.Failed(f"{victim.name}: its last accepted message is lost")
+                raise vsrun.Unsafe(f"{victim.name}: its last accepted message is lost")
         run.stop()
         return text
 
 
 def killed_daemon(args):
     """SIGKILL: every client gets a hang-up, and nothing of it stays behind."""
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed) as run:
         run.up()
         clients = [run.client(1, "--rate", 100) for _ in range(4)]
         waiting = call(run, 1, "hang-up")
@@ -214,7 +214,7 @@ def killed_daemon(args):
 
 def descriptor(args):
     """Readable exactly while events wait; the peer is the daemon; POLLHUP at its end."""
-    with vsrun.Run(args.build, 1, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
         run.up()
         proc = call(run, 1, "descriptor")
         out = proc.communicate(timeout=60)[0].splitlines()

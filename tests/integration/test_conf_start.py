@@ -12,7 +12,7 @@ import sys
 import tempfile
 
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 from conf_host import TWO, Host, judge
 
 VOTES = "quorum {\nprovider: corosync_votequorum\n%s\n}\n"
@@ -200,7 +200,7 @@ def state_directory(args):
     with host.daemon(STATE_DIRECTORY=f"{new}:{host.dir}/second"):
         vsrun.wait_for(lambda: ring_id(new) > before, 30, "no higher ring id in STATE_DIRECTORY")
         got = host.run("corosync-cmapctl", "-g", "shared.colour")[1]
-        expect("blue" in got, f"the shared key is lost: {got}")
+        expect_safe("blue" in got, f"the shared key is lost: {got}")
     expect(ring_id(new, "starts_1") == 2, "the count of starts begins again")
     expect(ring_id(old) == before, "the built-in directory has changed")
     host.write({1: "127.0.0.1"}, system={"state_dir": f"{host.dir}/written"})

@@ -10,6 +10,7 @@ import subprocess
 import time
 
 import vsrun
+from checks import subject_is_a_pause
 from findings import coronet, diagnose
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -49,7 +50,7 @@ def prometheus(run):
 
 def forms(args):
     """Status, members, counters and rates of a ring under load."""
-    with vsrun.Run(args.build, 3, quick=True, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, {"token": 2900}, seed=args.seed) as run:
         run.up()
         for node in run.nodes:
             run.client(node, "--rate", 500, "--await", len(run.nodes))
@@ -85,7 +86,7 @@ def forms(args):
         if shown != coronet(run, "conf", "show", conf):
             raise vsrun.Failed(f"config show does not know {conf}:\n{shown}")
         for value in (rf"^totem.transport = udpu \({conf}:\d+\)$",
-                      rf"^totem.token = 600 \(computed: {conf}:\d+ says 500\)$",
+                      rf"^totem.token = 3550 \(computed: {conf}:\d+ says 2900\)$",
                       r"^totem.consensus = \d+ \((computed|/)",
                       r"^totem.idle = block \(default\)$",
                       r"^totem.poll_core = not pinned \(default\)$",
@@ -110,7 +111,7 @@ def forms(args):
 
 def quorum(args):
     """JSON, metrics and diagnose follow the votes of a cluster that loses one of its two nodes."""
-    with vsrun.Run(args.build, 2, quick=True, seed=args.seed,
+    with vsrun.Run(args.build, 2, seed=args.seed,
                    extra="quorum {\n\tprovider: corosync_votequorum\n}\n") as run:
         def status():
             return json.loads(coronet(run, "status", "--json"))
@@ -140,6 +141,7 @@ def quorum(args):
 
 def cleared(args):
     """Pauses that were cleared before anybody looked at them do not come back."""
+    subject_is_a_pause("it counts a daemon's pauses")
     with vsrun.Run(args.build, 1, quick=True, seed=args.seed) as run:
         run.up()
         run.cluster.pause(1)
@@ -160,7 +162,7 @@ def cleared(args):
 
 def gone(args):
     """A daemon that is killed while somebody looks."""
-    with vsrun.Run(args.build, 1, quick=True, seed=args.seed) as run:
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
         run.up()
         top = run.cluster.popen(1, [os.path.join(run.build, "apps/coronet/coronet"), "top",
                                     "--interval", "0.2"], stdout=subprocess.PIPE,

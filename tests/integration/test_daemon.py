@@ -105,7 +105,8 @@ def late_address(args):
 def clean_leave(args):
     """SIGTERM with clients: they get their hang-up, the peers see PROCDOWN, then form their ring
     without waiting for any timeout: here the token's is 20 s."""
-    with vsrun.Run(args.build, 3, {"token": 20000, "consensus": 24000}, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, {"token": 20000, "consensus": 24000}, seed=args.seed,
+                   quick=True) as run:
         run.up(timeout=120)
         for i in run.nodes:
             run.client(i, "--rate", 100)

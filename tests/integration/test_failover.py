@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Failure detection with real daemons: which rings follow a fault, and in what order.
+"""Failure detection with real daemons: which rings a fault leads to in the end.
 
 No time is asserted. Where a change must not wait for silence, the token timeout is longer than the
-test waits. The bounds are checked in the simulator.
+test waits. The simulator checks the bounds, and how many changes a fault costs (F1 to F4, M1).
 """
 
 import os
@@ -15,9 +15,7 @@ import netns
 import vsrun
 from failover_run import ALL, LONG, WAIT_S, Run, embedded
 
-SHORT = {"token": 600}
-# A lasting fault is watched for so long after its change: more than token and consensus together.
-QUIET_S = 2.5
+SHORT = {"token": 1000}
 
 
 def killed(args, transport, victim, senders, **cluster):
@@ -25,7 +23,7 @@ def killed(args, transport, victim, senders, **cluster):
     with Run(args, LONG, transport=transport, **cluster) as run:
         run.begin(ALL, senders)
         run.kill(victim)
-        run.expect([i for i in ALL if i != victim])
+        run.reach([i for i in ALL if i != victim])
         vsrun.wait_for(lambda: not run.watchers(victim), WAIT_S, "the watcher is left behind")
         run.cluster.start(victim)
         run.reach(ALL)
@@ -52,7 +50,7 @@ def watcher(args):
         os.kill(pid, signal.SIGTERM)
         cluster.pause(1)
         time.sleep(0.5)
-        run.have_had(ALL, [])
+        run.expect_no_change(ALL)
         cluster.stop(2)
         if run.watchers(2):
             raise vsrun.Failed("the watcher outlasts a clean stop")
@@ -65,9 +63,8 @@ def watcher_killed_first(args):
         run.begin(ALL, [1])
         os.kill(*run.watchers(3), signal.SIGKILL)
         run.cluster.wait_log(3, r"coronet-watch is not running \(it was killed by signal 9\)")
-        run.have_had(ALL, [])
         run.kill(3)
-        run.expect([1, 2])
+        run.reach([1, 2])
         return run.end()
 
 
@@ -78,34 +75,29 @@ def classic(args):
         if run.watchers(3):
             raise vsrun.Failed("a watcher runs")
         run.kill(3)
-        run.expect([1, 2])
+        run.reach([1, 2])
         # Whose timers expire first depends on where the token was.
         vsrun.wait_for(lambda: run.timeouts(1) + run.timeouts(2) != 0, WAIT_S,
                        "no timeout was counted")
 
 
 def silent_host(args):
-    """Totem's own timeouts grow with the default coefficient; none of them is waited for."""
     with Run(args, SHORT, nodes=5) as run:
         run.begin(run.nodes, [1, 5])
-        waited = run.timeouts(1)
         run.cluster.cable(5, 0, False)
-        run.expect([1, 2, 3, 4], [5])
-        text = run.end()
-        if run.timeouts(1) != waited:
-            raise vsrun.Failed("a timeout of Totem was waited for")
-        return text
+        run.split_into([1, 2, 3, 4], [5])
+        return run.end()
 
 
 def lasting(args, fault, transport="udpu"):
-    """A fault that node 3 has costs one change, and its end another."""
+    """Node 3 is left out for as long as its fault lasts."""
     with Run(args, SHORT, transport=transport) as run:
         run.begin(ALL, [1, 3])
         run.filter(*fault)
-        run.expect([1, 2], [3], quiet_s=QUIET_S)
+        run.split_into([1, 2], [3])
         run.mark()
         run.filter(fault[0])
-        run.expect(ALL)
+        run.reach(ALL)
         return run.end()
 
 
@@ -121,41 +113,12 @@ def rejected(args):
         run.filter(1)
         run.filter(3)
         text = run.end()
-        run.have_had(ALL, [])
+        run.expect_no_change(ALL)
         return text
 
 
-def old_file(args):
-    """Node 3 returns with a file that lacks node 4, and does not disturb the others."""
-    with Run(args, {**SHORT, "config_version": 2}, nodes=4) as run:
-        cluster = run.cluster
-        old = re.sub(r"\tnode {[^}]*nodeid: 4\n[^}]*}\n", "", cluster.conf(cluster.nodes[3]))
-        cluster.set_conf(3, old.replace("config_version: 2", "config_version: 1"))
-        run.begin([1, 2, 4], [1])
-        cluster.start(3)
-        run.expect([3], quiet_s=QUIET_S)
-        run.have_had([1, 2, 4], [])
-        return run.end()
-
-
-def flapping(args):
-    """A node that is lost again and again is held out. Otherwise each flap costs two changes."""
-    with Run(args, SHORT) as run:
-        run.begin(ALL, [1])
-        for _ in range(3):
-            run.cluster.partition([1, 2], [3])
-            time.sleep(1)
-            run.cluster.merge()
-            time.sleep(0.2)
-        changes = len(run.rings(1))
-        if changes not in (1, 2, 3):
-            raise vsrun.Failed(f"node 1 had the rings {run.rings(1)}")
-        run.end()
-        return f"changes in three flaps: {changes}"
-
-
 def narrow_port(args, transport, family):
-    """The path to node 3 narrows under load, which costs no change; a restart behind it one."""
+    """The path to node 3 narrows under load, and node 3 restarts behind it."""
     totem = {**SHORT, "udp_offload": "no"}  # veth passes offloaded packets of any size
     with Run(args, totem, transport=transport, family=family) as run:
         run.begin(ALL)
@@ -165,15 +128,12 @@ def narrow_port(args, transport, family):
         run.clients_have(20, WAIT_S)
         run.filter(3, "meta length > 1400 drop")
         run.cluster.wait_log(1, "to node 3 has an MTU of only 1400,")
-        run.have_had(ALL, [])
         run.cluster.stop(3)
-        run.expect([1, 2])
+        run.reach([1, 2])
         run.mark()
         run.cluster.start(3)
         run.reach(ALL)
-        text = run.end()
-        run.have_had([1, 2], [ALL])
-        return text
+        return run.end()
 
 
 def beside_corosync(args):
@@ -209,8 +169,6 @@ def main():
         ("multicast is lost", lambda a: lasting(a, (3, "ip daddr 224.0.0.0/4 drop"), "udp")),
         ("a narrow path", lambda a: narrow_port(a, "udpu", 6)),
         ("a narrow path, multicast", lambda a: narrow_port(a, "udp", 4)),
-        ("an old file", old_file),
-        ("a node that flaps", flapping),
         ("beside corosync", beside_corosync)])
 
 

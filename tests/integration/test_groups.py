@@ -10,7 +10,7 @@ import sys
 
 import groupcheck
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 
 SET_EXPECTED = """
 import ctypes
@@ -113,7 +113,7 @@ def bench(args):
 
 def faults(args):
     """A partition and its merge, a node that dies and comes back, and quorum gained in a ring."""
-    with vsrun.Run(args.build, extra=groupcheck.VOTEQUORUM) as run:
+    with vsrun.Run(args.build, extra=groupcheck.VOTEQUORUM, quick=True) as run:
         run.up()
         one, two, three = members = [groupcheck.Member(run, i) for i in run.nodes]
         for _ in range(10 if args.full else 1):
@@ -133,7 +133,7 @@ def faults(args):
         three.reach(1, True)
         # The other two have quorum if they start without it.
         if three.view.position[0] != ring or three.view.confirms:
-            raise vsrun.Failed(f"quorum by hand in ring {ring}: {three.view}")
+            raise vsrun.Unsafe(f"quorum by hand in ring {ring}: {three.view}")
         run.up(1)
         members.append(groupcheck.Member(run, 1))
         members[-1].reach(2, True)
@@ -145,7 +145,7 @@ def faults(args):
 def two_quorums(args):
     """With two_node both sides of a partition have quorum, so neither may confirm."""
     extra = groupcheck.VOTEQUORUM.replace("}", "\ttwo_node: 1\n}")
-    with vsrun.Run(args.build, nodes=2, extra=extra) as run:
+    with vsrun.Run(args.build, nodes=2, extra=extra, quick=True) as run:
         run.up()
         members = [groupcheck.Member(run, i) for i in run.nodes]
         for n_members, change in ((2, lambda: run.cluster.partition([1], [2])),
@@ -153,7 +153,7 @@ def two_quorums(args):
             for m in members:
                 m.reach(n_members, True)
                 confirmed = any(e.confirmed for e in m.messages()[-50:])
-                expect(confirmed == (n_members == 2), f"confirmed is {confirmed} in {m.view}")
+                expect_safe(confirmed == (n_members == 2), f"confirmed is {confirmed} in {m.view}")
             change()
         return groupcheck.verdict(members)
 

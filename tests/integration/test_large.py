@@ -13,7 +13,7 @@ MB = 1000 * 1000
 def at_once(size, count):
     """All three nodes send so many messages of that size without a pause."""
     def part(args):
-        with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
+        with vsrun.Run(args.build, 3, seed=args.seed) as run:
             run.up()
             started = time.monotonic()
             for i in run.nodes:

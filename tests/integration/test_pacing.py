@@ -8,7 +8,8 @@ import vsrun
 
 def paced(args):
     """Three senders offer more than the rate allows."""
-    with vsrun.Run(args.build, 3, {"pacing_rate": 100, "token": 1500}, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, {"pacing_rate": 100, "token": 1500}, seed=args.seed,
+                   quick=True) as run:
         run.up()
         for node in run.nodes:
             run.client(node, "--rate", 300, "--min", 20000, "--max", 40000)

@@ -4,8 +4,8 @@
 pause while the network loses packets or splits, and daemons are killed, paused, deafened; after
 each fault all traces are judged by vscheck.py.
 
-The short form has 3 or 4 nodes and short token timeouts; --full has 3, 4 and 5 nodes, the default
-timeouts, and takes longer over each fault.
+The short form has 3 or 4 nodes, and short token timeouts where a host falls silent; --full has 3, 4
+and 5 nodes, the default timeouts, and takes longer over each fault.
 """
 
 import random
@@ -21,6 +21,8 @@ FULL_NODES = (3, 4, 5)
 SATURATED_RATE = 1500
 SATURATED_LINK = "100mbit"
 SATURATED_TOTEM = {"max_messages": 40}
+# So that a lost token costs the short form little, whatever its token timeout.
+RETRANSMIT = {"token_retransmit": 140}
 
 
 class Part:
@@ -36,8 +38,9 @@ class Part:
 
     def __call__(self, args):
         seconds = FULL_SECONDS if args.full else QUICK_SECONDS
-        totem = SATURATED_TOTEM if self.saturated else None
-        with vsrun.Run(args.build, self.nodes, totem, quick=not args.full, seed=args.seed) as run:
+        totem = {**({} if args.full else RETRANSMIT), **(SATURATED_TOTEM if self.saturated else {})}
+        quick = self.act in SILENCING and not args.full
+        with vsrun.Run(args.build, self.nodes, totem, quick, args.seed) as run:
             run.rate = SATURATED_RATE if self.saturated else args.rate
             if self.saturated:
                 run.cluster.rate(SATURATED_LINK)
@@ -245,6 +248,8 @@ def parked_token(args):
     return text
 
 
+# The faults that only a timeout reveals.
+SILENCING = (partition, pause, deaf, random_walk)
 PARTS = [
     Part("no fault", no_fault),
     Part("loss of 1 %", loss(1)),

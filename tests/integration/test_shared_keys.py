@@ -12,7 +12,7 @@ import sys
 
 import netns
 import vsrun
-from checks import expect_equal as expect
+from checks import expect_equal as expect, expect_kept
 from keys_ring import ACCESS, EXIST, INVALID, NOT_EXIST, OK, Ring
 
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
@@ -37,10 +37,10 @@ def writers(args):
         expect("last write", r.must(1, "set", "shared.end", "1"), OK)
         seen = [p.communicate(timeout=60)[0] for p in trackers]
     if not seen[0] == seen[1] == seen[2] or seen[0].count("\n") < count:
-        raise vsrun.Failed("the notifications differ: " +
+        raise vsrun.Unsafe("the notifications differ: " +
                            ", ".join(str(s.count("\n")) for s in seen))
     if f"shared.sum 6 {added.to_bytes(4, sys.byteorder).hex()}\n" not in text:
-        raise vsrun.Failed(f"{added} were added, but: {text}")
+        raise vsrun.Unsafe(f"{added} were added, but: {text}")
     return f"{6 * count} wishes, {seen[0].count(chr(10))} notifications, sum {added}"
 
 
@@ -95,7 +95,7 @@ def comes_back(args):
             f.write(b"no such file" * 1000)
         r.start(3)
         r.wait_ring([1, 2, 3])
-        expect("keys of who lost them", r.equal(1, 2, 3), text)
+        expect_kept("keys of who lost them", r.equal(1, 2, 3), text)
         expect("last set", r.must(3, "set", "shared.last", "x"), OK)
         text = r.equal(1, 2, 3)
         r.kill(1, 2, 3)
@@ -109,13 +109,13 @@ def comes_back(args):
         # Alone and behind: the last change was in what was torn off. The others know better.
         r.start(1, 3)
         r.wait_ring([1, 2, 3])
-        expect("keys after all were down", r.equal(1, 2, 3), text)
+        expect_kept("keys after all were down", r.equal(1, 2, 3), text)
     return f"{len(text.splitlines())} keys"
 
 
 def quorum(args):
     """A partition without quorum reads and does not write; what is behind is overwritten."""
-    with Ring(args, extra=QUORUM) as r:
+    with Ring(args, totem={"token": 600}, extra=QUORUM) as r:
         r.start()
         r.wait_ring([1, 2, 3])
         expect("set", r.must(1, "set", "shared.a", "all"), OK)
@@ -124,9 +124,9 @@ def quorum(args):
         r.wait_ring([1, 2])
         r.wait_ring([3])
         expect("write with quorum", r.must(1, "set", "shared.a", "two of three"), OK)
-        expect("write without", r.must(3, "set", "shared.a", "one of three"), ACCESS)
-        expect("inc without", r.must(3, "inc", "shared.a"), ACCESS)
-        expect("swap without", r.must(3, "swap", "shared.b", "-", "x"), ACCESS)
+        expect_kept("write without", r.must(3, "set", "shared.a", "one of three"), ACCESS)
+        expect_kept("inc without", r.must(3, "inc", "shared.a"), ACCESS)
+        expect_kept("swap without", r.must(3, "swap", "shared.b", "-", "x"), ACCESS)
         if b"all".hex() not in r.dump(3):
             raise vsrun.Failed("not readable without quorum")
         r.merge()

@@ -14,7 +14,7 @@ import time
 
 import netns
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 from paced_member import HERE, Member
 
 MIB = 1 << 20
@@ -121,7 +121,7 @@ def changes(args):
         count = late.ask(f"send 0 {SIZE}")["sent"]
         late.proc.kill()
         use_other_group(run, 2)
-        expect(sender.ask()["members"] == 3, "a leave has overtaken held messages")
+        expect_safe(sender.ask()["members"] == 3, "a leave has overtaken held messages")
         stuck = sender.ask()["sent"]
         reader.proc.kill()
         sender.wait(lambda state: state["members"] == 1, "both leaves")

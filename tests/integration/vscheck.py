@@ -387,6 +387,11 @@ def check(paths, faults=(), token_ms=1000, killed=(), told_on=()):
     return Check([Log(p, p in told_on) for p in paths], faults, token_ms, killed).run()
 
 
+def check_unfinished(paths):
+    """The violations in the traces of a run that broke off, of the rules that need no end."""
+    return [line for line in check(paths) if line.startswith(("twice", "order", "gap"))]
+
+
 def summary(paths):
     """One line on what the traces hold."""
     logs = [Log(p) for p in paths]

@@ -18,14 +18,17 @@ import sys
 import time
 
 import checks
+import host_stalls
 import isolate
 import netns
 import vscheck
-from checks import Failed as Failed, NotRun as NotRun  # noqa: F401 (exported to the scripts)
+from checks import Failed as Failed, NotRun as NotRun, Unsafe  # noqa: F401 (for the scripts)
 
-# Settings under which a fault costs a second or two instead of eight.
+# Settings under which a silent host costs a second or two instead of eight. A stall can then end a
+# ring too, so only a part that waits for such timeouts asks for them, with `quick`.
 QUICK = {"token": 500, "token_coefficient": 100}
 DEFAULTS = {"token": 3000, "token_coefficient": 650}
+CRASHES = (-signal.SIGABRT, -signal.SIGSEGV, -signal.SIGBUS)
 
 
 class Client:
@@ -66,7 +69,7 @@ class Run:
     # The kind of daemon where a test names none.
     daemon = netns.Coronet
 
-    def __init__(self, build, nodes=3, totem=None, quick=True, seed=1, kind=None, **cluster):
+    def __init__(self, build, nodes=3, totem=None, quick=False, seed=1, kind=None, **cluster):
         self.build = build
         settings = dict(QUICK) if quick else {}
         settings.update(totem or {})
@@ -85,8 +88,18 @@ class Run:
     def __enter__(self):
         return self
 
-    def __exit__(self, *exc):
+    def __exit__(self, _kind, error, _trace):
+        crashed = [i for i, node in self.cluster.nodes.items()
+                   if node.daemon is not None and (node.daemon.poll() or 0) in CRASHES]
         self.cluster.close()
+        if not isinstance(error, Exception) or isinstance(error, (Unsafe, NotRun)):
+            return
+        # A wait may have failed because of something worse, which no repeat must hide.
+        found = [f"daemon {i} has crashed" for i in crashed]
+        if not any(isinstance(node.kind, netns.Corosync) for node in self.cluster.nodes.values()):
+            found += vscheck.check_unfinished([c.path for c in self.clients if c.lines()])
+        if found:
+            raise Unsafe("\n".join([str(error), *found])) from error
 
     # --- clients and daemons -------------------------------------------------------------------
 
@@ -193,15 +206,15 @@ class Run:
         self.check_daemons()
 
     def check_daemons(self):
-        """Failed if a daemon has ended that nobody ended."""
+        """Unsafe if a daemon has ended that nobody ended."""
         for i, node in self.cluster.nodes.items():
             if node.daemon is not None and node.daemon.poll() is not None:
                 tail = "\n".join(self.cluster.log_text(i).splitlines()[-30:])
-                raise Failed(f"daemon {i} ended with {node.daemon.returncode}; "
+                raise Unsafe(f"daemon {i} ended with {node.daemon.returncode}; "
                              f"its log ends:\n{tail}")
 
     def verdict(self, least=1):
-        """Checks the traces; returns what they hold, Failed with the violations otherwise."""
+        """Checks the traces; returns what they hold, Unsafe with the violations otherwise."""
         paths = [c.path for c in self.clients]
         killed = [c.proc.pid for c in self.clients if c.killed]
         told_on = [c.path for c in self.clients
@@ -209,7 +222,7 @@ class Run:
         found = vscheck.check(paths, self.faults, self.token_ms, killed, told_on)
         text = vscheck.summary(paths)
         if found:
-            raise Failed("\n".join(found + [text]))
+            raise Unsafe("\n".join(found + [text]))
         if int(text.split(" and got ")[1].split(",")[0]) < least:
             raise Failed(f"too little went through to say anything: {text}")
         return text
@@ -265,6 +278,7 @@ def arguments(doc):
     parser.add_argument("--rate", type=int, default=150,
                         help="messages a second of each client, where a part does not say")
     parser.add_argument("--keep", help="copy the files of a part that failed to this folder")
+    host_stalls.add_option(parser)
     args = parser.parse_args()
     args.build = os.path.abspath(args.build)
     isolate.enter_or_skip()

@@ -8,7 +8,7 @@ import time
 import netns
 import vscheck
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 
 NODES = (1, 2, 3)
 # Arguments of the two clients of each node. Among coronetd: long messages as fast as they are
@@ -141,8 +141,8 @@ def is_allowed(loss, logs, kind):
 def check_reports(run, nodeid, counter, n_lost, possible):
     """A coronetd counts and logs at least what its clients are seen to have missed."""
     counted = run.figures(nodeid).get(f"srp.{counter}", 0)
-    expect(counted >= n_lost if possible else counted == 0,
-           f"node {nodeid} has srp.{counter} {counted}, and its clients show {n_lost} losses")
+    expect_safe(counted >= n_lost if possible else counted == 0,
+                f"node {nodeid} has srp.{counter} {counted}, and its clients show {n_lost} losses")
     if counted:
         run.cluster.wait_log(nodeid, REPORTS[counter])
 
@@ -217,7 +217,8 @@ def part(letters, transport):
     """The test of one ring of these kinds of daemons."""
     def act(args):
         coronet = netns.Coronet.of_build(args.build)
-        with vsrun.Run(args.build, 3, seed=args.seed, kind=coronet, transport=transport) as run:
+        with vsrun.Run(args.build, 3, seed=args.seed, kind=coronet, transport=transport,
+                       quick=True) as run:
             for n, letter in zip(NODES, letters):
                 if letter == "c":
                     run.cluster.nodes[n].kind = netns.Corosync()
@@ -238,10 +239,10 @@ def part(letters, transport):
             interrupted = sum(run.figures(n)["srp.msg_interrupted"]
                               for n, letter in zip(NODES, letters) if letter == "r")
             text = f"{whole} merges, {got} messages delivered, {interrupted} interrupted; {text}"
-            if args.full and interrupted == 0:
-                bad.append("no change came between two fragments of a coronetd")
             if bad:
-                raise vsrun.Failed("\n".join(bad[:20] + [text]))
+                raise vsrun.Unsafe("\n".join(bad[:20] + [text]))
+            expect(interrupted or not args.full,
+                   f"no change came between two fragments of a coronetd: {text}")
             run.cluster.stop()
             return text
     return act

@@ -11,6 +11,9 @@ import netns
 import vsrun
 
 NODES = (1, 2, 3)
+# Only timeouts reveal a killed Corosync. But a mixed ring may lose messages when it ends, so a
+# stall must not end it.
+SHORT = {"token": 900, "token_coefficient": 0}
 MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "rrc"}
 # All that a healthy corosync says in such a run; whatever else there is in its log fails the test.
 EXPECTED = re.compile("|".join((
@@ -64,7 +67,8 @@ def large(run, size, count):
     for node, client in zip(NODES, clients):
         out, _ = client.communicate(timeout=900)
         if client.returncode != 0:
-            raise vsrun.Failed(f"{count} messages of {size}: node {node}'s client says\n{out}")
+            kind = vsrun.Failed if "nothing arrived for" in out else vsrun.Unsafe
+            raise kind(f"{count} messages of {size}: node {node}'s client says\n{out}")
 
 
 def kill_each(run, letters, seconds):
@@ -86,7 +90,7 @@ def kill_each(run, letters, seconds):
     run.finish()
     bad, text = merge.judge(run, merge.logs_of(run, letters), letters)
     if bad:
-        raise vsrun.Failed("\n".join(bad[:20] + [text]))
+        raise vsrun.Unsafe("\n".join(bad[:20] + [text]))
     return text
 
 
@@ -104,7 +108,7 @@ def part(transport, letters, first):
     """The test of one ring through all of it; `first` starts alone, the others after it."""
     def act(args):
         coronet = netns.Coronet.of_build(args.build)
-        with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed, kind=coronet,
+        with vsrun.Run(args.build, 3, None if args.full else SHORT, seed=args.seed, kind=coronet,
                        transport=transport) as run:
             for n, letter in zip(NODES, letters):
                 if letter == "c":

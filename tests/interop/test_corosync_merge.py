@@ -34,7 +34,8 @@ def repeated_token(letters):
     """Node 2's last frames reach only node 3, a corosync, which also gets that token twice. Then
     node 2 is cut off, so that only node 3 can retransmit the frames."""
     def act(args):
-        with vsrun.Run(args.build, 3, {"token": 2000}, seed=args.seed, transport="udpu") as run:
+        with vsrun.Run(args.build, 3, {"token": 2000}, seed=args.seed, transport="udpu",
+                       quick=True) as run:
             for n, letter in zip(NODES, letters):
                 if letter == "c":
                     run.cluster.nodes[n].kind = netns.Corosync()
@@ -63,7 +64,7 @@ def repeated_token(letters):
             run.finish()
             bad, text = judge(run, logs_of(run, letters), letters)
             if bad:
-                raise vsrun.Failed("\n".join(bad[:20] + [text]))
+                raise vsrun.Unsafe("\n".join(bad[:20] + [text]))
             return f"{text}; frames missed: {run.figures(1)['srp.frames_missed']}"
     return act
 
@@ -72,7 +73,8 @@ def led_by_corosync(args):
     """Two halves, each of a corosync as the representative and a coronetd that alone has clients.
     They send so often that neither half is ever at rest, and yet the halves find each other."""
     coronet = netns.Coronet.of_build(args.build)
-    with vsrun.Run(args.build, 4, seed=args.seed, kind=coronet, transport="udpu") as run:
+    with vsrun.Run(args.build, 4, seed=args.seed, kind=coronet, transport="udpu",
+                   quick=True) as run:
         for n in (1, 3):
             run.cluster.nodes[n].kind = netns.Corosync()
         run.up()

@@ -20,7 +20,8 @@ import mixed_merge as merge  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
 from dpdk_ring import has_dpdk  # noqa: E402
-from mixed_ring import COUNT, MIXES, NODES, all_send, check_logs, kill_each, part  # noqa: E402
+from mixed_ring import (COUNT, MIXES, NODES, SHORT, all_send, check_logs, kill_each,  # noqa: E402
+                        part)
 
 
 def bypass(args):
@@ -32,7 +33,7 @@ def bypass(args):
     def client(node):
         run.client(node, "--min", 1000, "--max", 20000, "--rate", 200, "--safe", 0)
 
-    with vsrun.Run(args.build, 3, {"netmtu": 1500}, quick=not args.full, seed=args.seed, kind=kinds,
+    with vsrun.Run(args.build, 3, {"netmtu": 1500, **SHORT}, seed=args.seed, kind=kinds,
                    transport="udpu") as run:
         run.up()
         all_send(run, COUNT[args.full] // 4)
@@ -56,7 +57,7 @@ def bypass(args):
         run.finish()
         bad, text = merge.judge(run, merge.logs_of(run, "rcc"), "rcc")
         if bad:
-            raise vsrun.Failed("\n".join(bad[:20] + [text]))
+            raise vsrun.Unsafe("\n".join(bad[:20] + [text]))
         if not cut:
             raise vsrun.Failed(f"no packet was cut in {kills} recoveries")
         check_logs(run, "rcc")
@@ -69,7 +70,7 @@ def fragments(args):
     packet there and goes as two fragments, which the port puts together. Over IPv4 the kernel does
     that for a packet socket."""
     kinds = {1: netns.CoronetDpdk.of_build(args.build), 2: netns.Corosync(), 3: netns.Corosync()}
-    with vsrun.Run(args.build, 3, {"netmtu": 1500, "ip_version": "ipv6"}, quick=not args.full,
+    with vsrun.Run(args.build, 3, {"netmtu": 1500, "ip_version": "ipv6"},
                    seed=args.seed, kind=kinds, transport="udpu", family=6) as run:
         run.up()
         all_send(run, COUNT[args.full] // 4)
@@ -84,7 +85,7 @@ def fragments(args):
 def af_xdp(args, transport):
     """One corosync and two coronetd that share their interfaces with the kernel."""
     kind = netns.CoronetXdp.of_build(args.build)
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed,
+    with vsrun.Run(args.build, 3, SHORT, seed=args.seed,
                    kind={1: kind, 2: kind, 3: netns.Corosync()}, transport=transport) as run:
         run.up()
         all_send(run, COUNT[args.full] // 4)

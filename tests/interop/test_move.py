@@ -135,7 +135,9 @@ class Move:
         # Nobody comes with clients that had been elsewhere: no allowance is needed.
         bad += [f"node {x.receiver} misses messages of node {x.sender} in ring {x.ring}: "
                 f"{x.seqs[:8]}" for x in merge.losses(list(logs.values()))]
-        bad += [text for path in self.watches for text in lost_quorum(path)]
+        if bad:
+            raise vsrun.Unsafe("\n".join(bad[:20]))
+        bad = [text for path in self.watches for text in lost_quorum(path)]
         longest = 0
         for number, step in enumerate(self.steps, 1):
             stop = 0

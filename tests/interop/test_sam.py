@@ -121,24 +121,22 @@ def same(theirs, ours):
     return theirs == ours
 
 
+def compare(args):
+    program = os.path.join(args.build, "tests", "interop", "samcalls")
+    theirs = observe(netns.Corosync(), program)
+    ours = observe(netns.Coronet.of_build(args.build), program)
+    if failed := [case for case in theirs if not same(theirs[case], ours[case])]:
+        raise vsrun.Failed("\n".join(f"{case} on corosync:\n{theirs[case]}on coronet:\n{ours[case]}"
+                                     for case in failed))
+    return f"{len(theirs)} cases"
+
+
 def main():
     args = vsrun.arguments(__doc__)
     if not os.path.exists("/usr/sbin/corosync") or not os.path.exists("/usr/sbin/" + CTL):
         print("Debian's corosync is not installed")
         return 77
-    program = os.path.join(args.build, "tests", "interop", "samcalls")
-    theirs = observe(netns.Corosync(), program)
-    ours = observe(netns.Coronet.of_build(args.build), program)
-    failed = [part for part in theirs if not same(theirs[part], ours[part])]
-    for part in theirs:
-        if part not in failed:
-            print(f"ok      {part}: {theirs[part].count(chr(10))} lines")
-            continue
-        print(f"FAILED  {part}")
-        for side, text in (("corosync", theirs[part]), ("coronet", ours[part])):
-            print(f"  {side}:\n" + "".join(f"    {line}\n" for line in text.splitlines()))
-    print(f"ran {len(theirs)} parts" + (f"; FAILED: {', '.join(failed)}" if failed else ""))
-    return 1 if failed else 0
+    return vsrun.parts(args, [("every policy, on both daemons", compare)])
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 import harness  # noqa: F401
-from checks import expect
+from checks import expect, expect_safe
 from fenced import AGENT, HERE, Fenced, Pacemaker
 from hosts import machines
 
@@ -103,8 +103,8 @@ class Gfs2(Fenced):
 
     def play(self, fault):
         figures = super().play(fault)
-        expect(not any(self.events(node, "lost", "application") for node in self.nodes),
-               "a write under a lock was undone")
+        expect_safe(not any(self.events(node, "lost", "application") for node in self.nodes),
+                    "a write under a lock was undone")
         return figures
 
 

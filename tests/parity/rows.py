@@ -7,10 +7,12 @@ Its logs stay in the build's folder parity/, or in that of --keep.
 
 import collections
 import concurrent.futures
+import contextlib
 import dataclasses
 import functools
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -21,6 +23,7 @@ import time
 import harness  # noqa: F401
 import checks
 import harms
+import host_stalls
 import isolate
 import vsrun
 from hosts import DAEMONS, Hosts
@@ -29,6 +32,8 @@ from hosts import DAEMONS, Hosts
 PLAY = "CORONET_PARITY_PLAY"
 # Between two starts, which take most of a play's CPU time [s].
 STAGGER = 0.7
+# Of a copy that has met something Unsafe.
+EXIT_UNSAFE = 3
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,12 +50,28 @@ class Row:
     short: bool = False  # it also runs without --full
 
 
+@contextlib.contextmanager
+def _stalls(path, row):
+    """Measures the stalls of a play, injects some if that is asked for, and writes both down."""
+    seed = os.environ.get(host_stalls.VARIABLE)
+    with contextlib.ExitStack() as stack:
+        meter = stack.enter_context(host_stalls.Meter())
+        injector = seed and stack.enter_context(host_stalls.Injector(f"{seed} {row.name}"))
+        try:
+            yield
+        finally:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(json.dumps([meter.since(0, checks.STALL_S),
+                                        injector.since(0) if injector else []]))
+
+
 def _play(args, row, daemon):
     shutil.rmtree(args.keep, ignore_errors=True)
     hosts = row.hosts(daemon, args.build, row.nodes, row.quorum)
     try:
-        hosts.boot(row.late)
-        print(json.dumps(hosts.play(row.fault)))
+        with _stalls(pathlib.Path(args.keep, "stalls.json"), row):
+            hosts.boot(row.late)
+            print(json.dumps(hosts.play(row.fault)))
     finally:
         for node in hosts.nodes:
             shutil.copytree(hosts.cluster.nodes[node].dir, f"{args.keep}/node{node}",
@@ -68,21 +89,32 @@ def _launch(args, row, daemon, gate):
     with gate:
         time.sleep(STAGGER)
     env = {name: value for name, value in os.environ.items() if name != isolate.MARK}
-    done = subprocess.run([sys.executable, sys.argv[0], "--build", args.build,
+    return subprocess.run([sys.executable, sys.argv[0], "--build", args.build,
                            "--keep", f"{_logs(args, row)}/{daemon}"],
                           env=env | {PLAY: f"{daemon} {row.name}"}, capture_output=True, text=True,
                           check=False)
-    checks.expect(done.returncode == 0, f"on {daemon}: {done.stdout}{done.stderr[-1500:]}")
+
+
+def _figures(done, daemon):
+    said = f"on {daemon}: {done.stdout}{done.stderr[-1500:]}"
+    checks.expect_safe(done.returncode != EXIT_UNSAFE, said)
+    checks.expect(done.returncode == 0, said)
     return json.loads(done.stdout)
 
 
-def _judge(args, row, plays):
+def _judge(args, row, ahead, start):
+    """ahead: the plays that were started for the row. A repeat has to start others."""
+    plays, ahead[:] = ahead[:] or start(), []
     concurrent.futures.wait(plays)
+    for path in pathlib.Path(_logs(args, row)).glob("*/stalls.json"):
+        checks.met_stalls(*json.loads(path.read_text()))
     try:
-        corosync, coronet = (play.result() for play in plays)
+        # Coronet's first, so that a failed play of Corosync hides nothing Unsafe.
+        coronet, corosync = (_figures(plays[i].result(), DAEMONS[i]) for i in (1, 0))
         text = f"Coronet: {harms.describe(coronet)}; Corosync: {harms.describe(corosync)}"
         worse = harms.worse(coronet,
                             corosync | {"dropped": max(corosync["dropped"], row.must_drop)})
+        checks.expect_safe("two quorums [s]" not in worse, f"two quorums for longer. {text}")
         checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")
         checks.expect(not row.shows or corosync.get(row.shows) and coronet.get(row.shows),
                       f"both should have `{row.shows}`. {text}")
@@ -102,14 +134,19 @@ def run(args, table, at_once, programs=(), parts=()):
     if PLAY in os.environ:
         daemon, name = os.environ[PLAY].split(" ", 1)
         (row,) = (row for row in table if row.name == name)
-        _play(args, row, daemon)
+        try:
+            _play(args, row, daemon)
+        except checks.Unsafe as error:
+            print(error)
+            sys.exit(EXIT_UNSAFE)
         sys.exit(0)
     pool, gate = concurrent.futures.ThreadPoolExecutor(at_once), threading.Lock()
     named = list(parts)
     for row in table:
         if args.only in row.name if args.only else args.full or row.short:
-            plays = [pool.submit(_launch, args, row, daemon, gate) for daemon in DAEMONS]
-            named.append((row.name, functools.partial(_judge, args, row, plays)))
+            def start(row=row):
+                return [pool.submit(_launch, args, row, daemon, gate) for daemon in DAEMONS]
+            named.append((row.name, functools.partial(_judge, args, row, start(), start)))
     try:
         checks.run_parts(named, args.only)
     finally:

@@ -9,6 +9,7 @@ import time
 from vmtest import Failed  # first, because it puts tests/integration on the import path
 import netns
 import vscheck
+from checks import Unsafe
 
 NODES = (1, 2, 3)
 TOKEN_MS = 1500
@@ -139,7 +140,7 @@ class Ring:
         found = vscheck.check(self.paths, self.faults, self.token_ms)
         text = vscheck.summary(self.paths)
         if found:
-            raise Failed("\n".join(found + [text]))
+            raise Unsafe("\n".join(found + [text]))
         if int(text.split(" and got ")[1].split(",")[0]) < 500:
             raise Failed(f"too little went through to say anything: {text}")
         return text

@@ -12,7 +12,7 @@ import sys
 import time
 
 import vmtest
-from guest_ring import INTERRUPTS, NODES, PATIENCE, Ring  # noqa: F401 (for test_rdma.py)
+from guest_ring import INTERRUPTS, NODES, Ring
 from vmtest import Failed
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))

@@ -27,6 +27,15 @@
 #define HAND_OVER_MAX   CN_SEC(1)
 #define HAND_OVER_SLEEP CN_US(20)
 
+/** Only a build with per-packet assertions reads this variable. */
+#define STRETCH_VARIABLE "CORONET_TEST_STRETCH"
+#define STRETCH_MAX      100u
+#ifdef CN_DASSERT
+#define IS_TEST_BUILD true
+#else
+#define IS_TEST_BUILD false
+#endif
+
 _Static_assert(CN_DURABLE_REQUESTS_MAX < CN_DISK_QUEUE_MAX, "the disk's queue never fills");
 _Static_assert(CORONET_NAME_MAX == CN_STORE_NAME_MAX, "a directory holds any group's name");
 
@@ -393,6 +402,26 @@ static void *map_buffers(size_t len)
 	return memory;
 }
 
+/** Tests may stretch all timers of consensus by a factor, for a host that stalls. */
+static cs_error_t stretch_timers(struct replica *r, struct cn_durable_limits *limits)
+{
+	const char *text = IS_TEST_BUILD ? secure_getenv(STRETCH_VARIABLE) : NULL;
+	char *end;
+
+	if (text == NULL) {
+		return CS_OK;
+	}
+	unsigned long factor = strtoul(text, &end, 10);
+
+	if (*end != '\0' || factor < 1 || factor > STRETCH_MAX) {
+		return cn_replica_refuse(r->base.group, CS_ERR_INVALID_PARAM,
+			STRETCH_VARIABLE " is \"%.20s\", but must be a number from 1 to %u.", text,
+			STRETCH_MAX);
+	}
+	limits->first_timeout *= factor;
+	return CS_OK;
+}
+
 static cs_error_t open_protocol(struct replica *r)
 {
 	struct cn_durable_host host = {.limits = CN_DURABLE_LIMITS,
@@ -411,8 +440,12 @@ static cs_error_t open_protocol(struct replica *r)
 		.wall_clock = host_wall_clock,
 		.allocate = malloc,
 		.release = free};
+	const cs_error_t error = stretch_timers(r, &host.limits);
 	void *memory;
 
+	if (error != CS_OK) {
+		return error;
+	}
 	if (getentropy(&host.incarnation, sizeof host.incarnation) != 0) {
 		return cn_replica_refuse(r->base.group, CS_ERR_NO_RESOURCES,
 			"The kernel gives no random numbers: %m.");

@@ -14,7 +14,7 @@ def faults(args, transport):
     """A ring that is well, a direction between two nodes that is blocked, a member that loses
     much: each is named, and nothing else is. Without heartbeats, the link is inferred."""
     with vsrun.Run(args.build, 3, {"failure_detection": "classic"},
-                   seed=args.seed, transport=transport) as run:
+                   seed=args.seed, transport=transport, quick=True) as run:
         run.up()
         vsrun.wait_for(lambda: not {"missing", "forming"} & set(diagnose(run, 1)[1]), 60,
                        "node 1 does not see that the ring is formed")
@@ -48,15 +48,17 @@ def faults(args, transport):
 
 def paths(args, transport):
     """Every node names a path that is cut in one direction or in both, and no other path."""
-    with vsrun.Run(args.build, 3, seed=args.seed, transport=transport) as run:
+    # A stall that ended the ring would change who is left out.
+    with vsrun.Run(args.build, 3, {"token": 1000}, seed=args.seed, transport=transport) as run:
         run.up()
         run.cluster.cut(3, 1)
         for node in run.nodes:
             finds(run, node, "link", "^Node 1 does not hear node 3, .* from node 3 to node 1")
         finds(run, 3, "excluded", "because node 1 does not hear node 3")
         run.cluster.wait_log(2, "The path from node 3 to node 1 is broken")
-        if not re.search(r"^matrix: 1 +\. +[+\d]+ +X$", coronet(run, "status", node=2), re.M):
-            raise vsrun.Failed(f"status: {coronet(run, 'status', node=2)}")
+        vsrun.wait_for(
+            lambda: re.search(r"^matrix: 1 +\. +[+\d]+ +X$", coronet(run, "status", node=2), re.M),
+            60, lambda: f"status: {coronet(run, 'status', node=2)}")
         run.cluster.merge()
         run.cluster.cut(1, 2)
         run.cluster.cut(2, 1)

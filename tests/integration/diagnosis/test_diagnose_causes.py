@@ -122,7 +122,7 @@ def other_transport(args):
 def interface(args, transport):
     """A node whose cable is pulled, whose interface is down or whose address is gone blames itself,
     and so does the doctor."""
-    with vsrun.Run(args.build, 3, transport=transport) as run:
+    with vsrun.Run(args.build, 3, transport=transport, quick=True) as run:
         node = run.cluster.nodes[3]
         run.up()
         expect_equal("doctor", doctor(run, 3)[1], [f"ok   link 0: {node.addr} is on eth0"])

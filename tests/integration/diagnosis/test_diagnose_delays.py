@@ -89,7 +89,7 @@ def lose(run, node, link, percent):
 
 
 def loss(args, transport):
-    with vsrun.Run(args.build, 3, {"token": 1000}, transport=transport) as run:
+    with vsrun.Run(args.build, 3, {"token": 1000}, transport=transport, quick=True) as run:
         run.up()
         run.client(1, "--rate", 50)
         lose(run, 3, 0, 35)
@@ -110,7 +110,7 @@ def loss_on_one_link(args):
 
 def delay(args, transport):
     """A round trip beyond what a heartbeat can carry is exact where it is measured."""
-    with vsrun.Run(args.build, 3, {"token": 2000}, transport=transport) as run:
+    with vsrun.Run(args.build, 3, {"token": 2000}, transport=transport, quick=True) as run:
         run.up()
         congest(run, 3)
         for node in run.nodes:

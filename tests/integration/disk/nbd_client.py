@@ -6,7 +6,7 @@ import socket
 import struct
 
 import vsrun
-from checks import expect, expect_equal
+from checks import expect_equal, expect_safe
 
 READ, WRITE, DISCONNECT, TRIM, ZERO = 0, 1, 2, 4, 6
 NO_HOLE = 2
@@ -56,4 +56,5 @@ class Client:
         """Reads, and compares."""
         self.request(READ, offset, length=len(data))
         found = self._receive(len(data))
-        expect(found == data, f"at {offset}: {found[:8]}...{found[-8:]}, expected {data[:8]}...")
+        expect_safe(found == data,
+                    f"at {offset}: {found[:8]}...{found[-8:]}, expected {data[:8]}...")

@@ -17,7 +17,7 @@ import time
 import harness
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 from nbd_disk import NODES, connect, everywhere, expect_end, part, start_on
 
 MIB = 1 << 20
@@ -192,7 +192,7 @@ def an_image_is_refused(disk, _args):
     expect_end(disk, 1, "replaced while in use")
     disk.start(1)
     everywhere(disk, 0, b"\0\0\0\0disk")
-    expect(volume(disk, 1).with_suffix(".unknown").read_bytes() == image, "the image is lost")
+    expect_safe(volume(disk, 1).with_suffix(".unknown").read_bytes() == image, "the image is lost")
 
 
 def holes_are_shown(disk, _args):
@@ -343,7 +343,7 @@ def an_adopted_image_without_an_index(disk, args):
     volume(disk, 1).write_bytes(b"another".ljust(SIZE, b"\0"))
     disk.start(1)
     everywhere(disk, 0, b"an image")
-    expect(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
+    expect_safe(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
 
 
 def an_old_node_with_another_size(disk, args):
@@ -394,13 +394,15 @@ def main():
     vsrun.parts(args, [
         part(a_dead_write_is_dropped, SIZE, totem=TOTEM),
         part(holes_are_shown, 1 << 40, totem=TOTEM),
-        *(part(function, SIZE, totem=quick) for function in (
-            only_a_waiting_client_passes_a_fence, two_writers_beside_new_clients,
+        part(only_a_waiting_client_passes_a_fence, SIZE, totem=quick),
+        part(only_the_latest_client_writes, SIZE, (), totem=quick),
+        *(part(function, SIZE, totem=TOTEM) for function in (
+            two_writers_beside_new_clients,
             zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still)),
         part(writes_before_a_disconnect, SIZE, totem=TOTEM),
-        *(part(function, SIZE, (), totem=quick) for function in (
+        *(part(function, SIZE, (), totem=TOTEM) for function in (
             looking_takes_nothing_away, a_stale_reader_may_not_write,
-            only_the_latest_client_writes, another_size_is_refused, an_image_is_refused,
+            another_size_is_refused, an_image_is_refused,
             trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
             *[a_snapshot_without_room] * args.full,
             *[an_adopted_image_without_an_index, an_old_node_with_another_size,

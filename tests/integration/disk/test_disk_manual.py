@@ -16,7 +16,7 @@ import threading
 import harness
 import netns
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_kept, expect_safe
 from disk_site import ADDRESS, NODES, Site, installed, section
 from nbd_client import Client
 from nbd_disk import loop_device
@@ -90,8 +90,8 @@ def backup(args):
                 with open(site.path(3, "/srv/data.img"), "rb") as f:
                     first, last = (int.from_bytes(os.pread(f.fileno(), 8, offset), "big")
                                    for offset in (0, length))
-                expect(returned <= last <= first <= last + 1,
-                       f"the backup has {first} and {last}; {returned} had returned")
+                expect_safe(returned <= last <= first <= last + 1,
+                            f"the backup has {first} and {last}; {returned} had returned")
         finally:
             ended.set()
             writer.join()
@@ -111,7 +111,7 @@ def block_device(args):
         site.client(1).write(GIB - 7, b"written")
         for node in NODES:
             site.client(node).expect(GIB - 7, b"written")
-            expect_equal("the device's end", site.shell(node, "tail -c 7 /dev/vg0/data"), "written")
+            expect_kept("the device's end", site.shell(node, "tail -c 7 /dev/vg0/data"), "written")
 
 
 def without_the_package(args):
@@ -184,7 +184,7 @@ class Load:
     @staticmethod
     def finish(job):
         out = job.communicate(timeout=400)[0]
-        expect(job.returncode == 0, f"fio: {out[:600]}")
+        expect_safe(job.returncode == 0, f"fio: {out[:600]}")
 
     @contextlib.contextmanager
     def running(self, node):

@@ -14,7 +14,7 @@ from argparse import Namespace
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 from nbd_disk import Disk, connect, everywhere, expect_end, loop_device, part, start_on
 
 MIB = 1 << 20
@@ -123,7 +123,7 @@ def on_devices(disk: Disk, args: Namespace) -> None:
         before = pathlib.Path(device).read_bytes()
         use(1, device)
         expect_end(disk, 1, says)
-        expect(pathlib.Path(device).read_bytes() == before, f"{device} has changed")
+        expect_safe(pathlib.Path(device).read_bytes() == before, f"{device} has changed")
 
     with contextlib.ExitStack() as stack:
         first, second, other, small = (

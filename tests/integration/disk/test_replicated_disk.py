@@ -12,18 +12,20 @@ import time
 
 import harness  # noqa: F401
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 from nbd_disk import NODES, part
 
 SIZE = 32 << 20
 SECONDS = 180
-TOTEM = {"token": 1000, "token_coefficient": 0}
+STEADY = {"token": 3000, "token_coefficient": 0}
+QUICK = {"token": 1000, "token_coefficient": 0}
 
 
 def run(*command):
     done = subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
-    expect(done.returncode == 0 and b"failed" not in done.stdout[:200],
-           lambda: f"{' '.join(command)}: {(done.stdout + done.stderr)[-600:]}")
+    said = f"{' '.join(command)}: {(done.stdout + done.stderr)[-600:]}"
+    expect_safe(b"verif" not in done.stdout[:200] + done.stderr, said)
+    expect(done.returncode == 0 and b"failed" not in done.stdout[:200], said)
     return done.stdout
 
 
@@ -40,7 +42,8 @@ def fio(disk, node, *options):
 
 def expect_content(disk, nodes, content):
     for node in nodes:
-        expect(run("nbdcopy", disk.uri(node), "-") == content, f"node {node} has another content")
+        expect_safe(run("nbdcopy", disk.uri(node), "-") == content,
+                    f"node {node} has another content")
 
 
 def reads_are_not_stale(disk, _args):
@@ -55,8 +58,8 @@ def reads_are_not_stale(disk, _args):
         answered = cut_off.poll() is not None
         disk.cluster.heal()
         out = cut_off.communicate(timeout=120)[0]
-    expect(not answered, f"a node that is cut off answers a read: {out}")
-    expect(cut_off.returncode == 0 and b"failed" not in out, f"after the merge: {out}")
+    expect_safe(not answered, f"a node that is cut off answers a read: {out}")
+    expect_safe(cut_off.returncode == 0 and b"failed" not in out, f"after the merge: {out}")
     return "a node that is cut off waits, and then reads the new data"
 
 
@@ -75,7 +78,7 @@ def fio_through_faults(disk, args):
             expect(job.poll() is None, "fio ended before the last fault")
             disk.cluster.heal()
             out = job.communicate(timeout=SECONDS)[0]
-        expect(job.returncode == 0, f"fio: {out[-600:]}")
+        expect_safe(job.returncode == 0, f"fio: {out[-600:]}")
         content = run("nbdcopy", disk.uri(server), "-")
         disk.kill(*NODES)
         disk.start(*NODES)
@@ -98,7 +101,7 @@ def kill_all_under_load(disk, _args):
     disk.start(2, 3)
     content = run("nbdcopy", disk.uri(2), "-")
     for i in range(acknowledged):
-        expect(content[i * 4096:(i + 1) * 4096] == bytes([i % 255 + 1]) * 4096, f"{i} is lost")
+        expect_safe(content[i * 4096:(i + 1) * 4096] == bytes([i % 255 + 1]) * 4096, f"{i} is lost")
     return f"{acknowledged} acknowledged writes are there without their node"
 
 
@@ -149,12 +152,14 @@ def start_and_stop(disk, _args):
         time.sleep(1)
         disk.servers[1].send_signal(signal.SIGTERM)
         out = waiting.communicate(timeout=60)[0]
-    expect(b"wrote" not in out, f"a write without a majority: {out}")
+    expect_safe(b"wrote" not in out, f"a write without a majority: {out}")
     expect_equal("nbdkit's status after SIGTERM", disk.servers[1].wait(60), 0)
     return "a wrong size is refused; nbdkit ends while a write waits for a majority"
 
 
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, totem=TOTEM) for function in (
-        reads_are_not_stale, fio_through_faults, kill_all_under_load, lost_files, foreign_volume,
-        start_and_stop)])
+    vsrun.parts(vsrun.arguments(__doc__), [
+        *(part(function, SIZE, totem=QUICK) for function in (
+            reads_are_not_stale, fio_through_faults)),
+        *(part(function, SIZE, totem=STEADY) for function in (
+            kill_all_under_load, lost_files, foreign_volume, start_and_stop))])

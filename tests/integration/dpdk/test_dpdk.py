@@ -22,7 +22,7 @@ def interrupts(args):
     second has come."""
     kinds = {i: netns.CoronetDpdk.of_build(args.build) for i in (1, 2)}
     kinds[1].device, kinds[2].device = "net_vhost0,iface=SOCKET", "virtio_user0,path=SOCKET"
-    with vsrun.Run(args.build, 2, {"idle": "block"}, quick=not args.full, seed=args.seed,
+    with vsrun.Run(args.build, 2, {"idle": "block"}, seed=args.seed,
                    kind=kinds) as run:
         path = os.path.join(run.cluster.dir, "vhost")
         for i, node in run.cluster.nodes.items():
@@ -51,7 +51,7 @@ def fallback(args):
     bypass.bypass = False  # its interface gets an address of the kernel's
     bypass.device = "net_af_packet0,iface=nowhere"
     bypass.dpdk["fallback"] = "udp"
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed,
+    with vsrun.Run(args.build, 3, seed=args.seed,
                    kind={1: plain, 2: bypass, 3: plain}) as run:
         run.up()
         for i in run.nodes:
@@ -242,7 +242,7 @@ def claimed(args):
     """Another host has the address of a node for a moment. The node says at once that it is still
     there: otherwise the others would go on sending to that host."""
     bypass = netns.CoronetDpdk.of_build(args.build)
-    with vsrun.Run(args.build, 3, {"idle": "block"}, quick=not args.full, seed=args.seed,
+    with vsrun.Run(args.build, 3, {"idle": "block"}, seed=args.seed,
                    kind=bypass, transport="udp", extra=MULTICAST % GROUP[4]) as run:
         run.up()
         for i in run.nodes:

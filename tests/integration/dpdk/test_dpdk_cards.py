@@ -103,7 +103,7 @@ def every_family(transport, family, port=None, dpdk=None):
 def reset_one_port(args):
     """The only card of a node fails under load, at each node in turn. The node returns unaided."""
     kinds = {i: on_card(args.build, card) for i, card in enumerate(("ena", "iavf", "ixgbe"), 1)}
-    with vsrun.Run(args.build, 3, TOTEM, seed=args.seed, kind=kinds) as run:
+    with vsrun.Run(args.build, 3, TOTEM, quick=True, seed=args.seed, kind=kinds) as run:
         run.up()
         for i in run.nodes:
             run.client(i, "--rate", 200)

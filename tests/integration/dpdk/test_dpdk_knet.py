@@ -40,7 +40,8 @@ def mixed(mode):
                                 "knet_ping_timeout": 1000} for n in (0, 1)]}
         with vsrun.Run(args.build, 3, totem, seed=args.seed, kind=kinds,
                        extra="coronet {\n\tcrypto_gcm: yes\n}\n",
-                       transport=netns.Knet(links=2, crypto="openssl", mode=mode)) as run:
+                       transport=netns.Knet(links=2, crypto="openssl", mode=mode),
+                       quick=True) as run:
             run.up()
             ring = run.wait()
             for i in run.nodes:

@@ -7,6 +7,7 @@ The token timeout is longer than any wait, so only a report can end a ring."""
 import re
 import signal
 import sys
+import time
 
 import harness  # noqa: F401
 import netns
@@ -64,13 +65,13 @@ def send(run, form, sender, datagrams, times=1):
 
 
 def unchanged(run):
-    run.expect(quiet_s=QUIET_S)
-    run.have_had(ALL, [])
+    time.sleep(QUIET_S)
+    run.expect_no_change(ALL)
 
 
 def killed(run, victim):
     run.kill(victim)
-    run.expect([i for i in ALL if i != victim])
+    run.reach([i for i in ALL if i != victim])
     run.cluster.wait_log(3, f"Node {victim} left the ring: its daemon crashed")
     run.cluster.start(victim)
     run.reach(ALL)

@@ -9,7 +9,7 @@ import signal
 import harness  # noqa: F401
 import netns
 import vsrun
-from checks import expect_equal as expect
+from checks import expect_equal as expect, expect_kept
 from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks, private_numbers_beside
 from keys_ring import ACCESS, OK
 
@@ -47,7 +47,7 @@ def read_only(args):
         c.start(3)
         rings.append(c.wait_ring([1, 3])[3])
         ids = [(r["rep"], r["seq"]) for r in rings]
-        expect(f"distinct ring ids in {ids}", len(set(ids)), len(ids))
+        expect_kept(f"distinct ring ids in {ids}", len(set(ids)), len(ids))
     return " ".join(f"{rep}.{seq:x}" for rep, seq in ids)
 
 
@@ -103,7 +103,7 @@ def forgotten_ring(args):
         acknowledged = c.dump(3)
         c.start(2)
         c.wait_ring([1, 2, 3])
-        expect("the keys", c.equal(1, 2, 3), acknowledged)
+        expect_kept("the keys", c.equal(1, 2, 3), acknowledged)
         expect("set in the forgotten ring", refusal, ACCESS)
     return "the acknowledged change stays"
 

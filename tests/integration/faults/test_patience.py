@@ -50,7 +50,7 @@ def unused_path(args, kind):
         findings.finds(run, 1, "link", "node.? ?3")
         findings.finds(run, 2, "link", r"\b1\b.*\b3\b")
         run.clients_have(max(client.got() for client in run.clients) + 2000, WAIT_S)
-        run.have_had(run.nodes, [])
+        run.expect_no_change(run.nodes)
         run.cluster.merge()
         findings.finds(run, 1, "link")
         return run.end()

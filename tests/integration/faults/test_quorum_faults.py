@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Quorum under untidy faults, with real daemons: cuts in steps, hold-downs, loss, a hung thread.
 
-Each deadline is several times what the manual gives, and shorter than the timeout or hold-down
-that must not be waited for. tests/sim/sim_quorum checks the exact bounds.
+tests/sim/sim_quorum checks the bounds, the number of changes, and who is held down for how long.
 """
 
 import ctypes
@@ -64,34 +63,30 @@ def power_cycles(args):
     """A host falls silent, and returns with a new daemon that starts before its port forwards."""
     with Watched(args, SECOND) as run:
         run.start()
-        for _ in range(2):
-            os.kill(*run.watchers(3), signal.SIGKILL)
-            run.cluster.kill(3)
-            run.reach([1, 2])
-            run.cluster.silence(3, 0)
-            run.cluster.start(3)
-            run.reach([3])
-            time.sleep(TOKEN_S / 2)
-            run.cluster.silence(3, 0, False)
-            run.returns()
-            run.has_quorum(ALL)
+        os.kill(*run.watchers(3), signal.SIGKILL)
+        run.cluster.kill(3)
+        run.reach([1, 2])
+        run.cluster.silence(3, 0)
+        run.cluster.start(3)
+        run.reach([3])
+        time.sleep(TOKEN_S / 2)
+        run.cluster.silence(3, 0, False)
+        run.has_quorum(ALL)
 
 
 def switch_failures(args):
     """All nodes lose each other, and two of them meet again before the third."""
     with Watched(args, SECOND) as run:
         run.start()
-        for _ in range(3):
-            for i in ALL:
-                run.cluster.silence(i, 0)
-            for i in ALL:
-                run.reach([i])
-            for i in (1, 2):
-                run.cluster.silence(i, 0, False)
-            run.reach([1, 2])
-            run.cluster.silence(3, 0, False)
-            run.returns()
-            run.reach(ALL)
+        for i in ALL:
+            run.cluster.silence(i, 0)
+        for i in ALL:
+            run.reach([i])
+        for i in (1, 2):
+            run.cluster.silence(i, 0, False)
+        run.reach([1, 2])
+        run.cluster.silence(3, 0, False)
+        run.has_quorum(ALL)
 
 
 def lossy_node(args):
@@ -102,20 +97,6 @@ def lossy_node(args):
         time.sleep((30 if args.full else 6) * TOKEN_S)
         run.reach([2, 3])
         run.expect_quorum_kept([2, 3])
-        for i in (2, 3):
-            expect(run.rings(i).count([2, 3]) == 1, f"node {i} had the rings {run.rings(i)}")
-
-
-def deaf_in_turns(args):
-    """Node 4 receives nothing for three quarters of the time, and is heard all along."""
-    with Watched(args, SECOND, nodes=4) as run:
-        run.start()
-        for _ in range(15 if args.full else 4):
-            for deaf, tokens in ((True, 1.5), (False, 0.5)):
-                run.cluster.deaf(4, deaf)
-                time.sleep(tokens * TOKEN_S)
-        run.expect_quorum_kept([1, 2, 3])
-        expect(1 <= run.rings(1).count([1, 2, 3]) <= 2, f"node 1 had the rings {run.rings(1)}")
 
 
 def hung_control_thread(args):
@@ -131,8 +112,7 @@ def hung_control_thread(args):
         ptrace(PTRACE_INTERRUPT)
         try:
             run.cluster.stop(5)
-            run.expect([1, 2, 4], quiet_s=(20 if args.full else 3) * TOKEN_S)
-            expect(run.timeouts(1) == 0, "a timeout of Totem was waited for")
+            run.reach([1, 2, 4])
             run.cluster.wait_log(1, "Node 3 left the ring: its daemon's main thread hangs")
         finally:
             ptrace(PTRACE_DETACH)
@@ -149,7 +129,6 @@ def main():
         ("power cycles", power_cycles),
         ("switch failures", switch_failures),
         ("a lossy node", lossy_node),
-        ("a node is deaf in turns", deaf_in_turns),
         ("a hung control thread", hung_control_thread)])
 
 

@@ -28,7 +28,7 @@ def hosts_off(args):
     it keeps as much as one buffer holds for each, however large net.core.wmem_max is."""
     with open("/proc/sys/net/core/wmem_max", encoding="ascii") as f:
         room = 2 * int(f.read())
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed,
+    with vsrun.Run(args.build, 3, seed=args.seed,
                    kind=Limited.of_build(args.build)) as run:
         for i in run.nodes:
             run.cluster.run(i, ["sh", "-c", f"echo {room} > "

@@ -47,9 +47,8 @@ def replugged(family):
     """An interface is made anew while the ring is idle: its node hears the others again, although
     it has said nothing itself."""
     def part(args):
-        with vsrun.Run(args.build, 3, {"ip_version": f"ipv{family}"}, quick=not args.full,
-                       seed=args.seed, transport="udp", family=family,
-                       extra=MULTICAST % GROUP[family]) as run:
+        with vsrun.Run(args.build, 3, {"ip_version": f"ipv{family}"}, seed=args.seed,
+                       transport="udp", family=family, extra=MULTICAST % GROUP[family]) as run:
             run.up()
             for i in run.nodes:
                 run.client(i, "--count", 20, "--await", 3)

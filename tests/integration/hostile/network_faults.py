@@ -79,7 +79,7 @@ def interface_returns(args, transport, cls=LinkLocal):
     """Node 3's address is on another interface too, which is all that it has at its start and after
     the ring's interface is deleted."""
     with vsrun.Run(args.build, 3, {"ip_version": "ipv6"}, seed=args.seed, family=6,
-                   kind=cls.of_build(args.build), transport=transport) as run:
+                   kind=cls.of_build(args.build), transport=transport, quick=True) as run:
         node = run.cluster.nodes[3]
         node.ip("link", "add", "other", "type", "veth", "peer", "name", "other-end")
         for device in ("other", "other-end"):

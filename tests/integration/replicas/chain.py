@@ -11,20 +11,18 @@ import harness  # noqa: F401
 import chain_check
 import netns
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_kept, expect_safe
 from console import final_states
 from ledger import Ledgers
 
 PORT, FIRST_HOST, PATIENCE = 7100, 11, 60
-# Where no host falls silent, only a stall could meet the token timeout, and end the ring.
-STEADY = {"token": 3000, "token_coefficient": 0}
 
 
 class Chain(Ledgers):
     """hosts: how many there are for clients. client: NAME=VALUE of chain_client.c for all."""
 
     def __init__(self, args, hosts=1, client=None, **settings):
-        super().__init__(args, **{"rate": 5, "totem": STEADY, **settings})
+        super().__init__(args, **{"rate": 5, **settings})
         self.program = f"{self.build}/tests/integration/chain_service"
         self.client_program = f"{self.build}/tests/integration/chain_client"
         self.dir = pathlib.Path(self.cluster.dir)
@@ -138,16 +136,16 @@ class Chain(Ledgers):
             errors = client.communicate(timeout=PATIENCE)[1]
             expect(client.returncode == 0, f"client {host}: status {client.returncode}: {errors}")
         states = final_states(list(self.running.values()), "state")
-        expect_equal("the replicas' states", set(states), {states[0]})
+        expect_kept("the replicas' states", set(states), {states[0]})
         return tuple(map(int, states[0].split()))
 
     def verdict(self, least=10):
         index, digest = self.rest()
         traces = self.traces("replica*")
         model = chain_check.Model(traces)
-        expect_equal("the final hash", digest, model.hashes[index])
+        expect_kept("the final hash", digest, model.hashes[index])
         expect(sum(map(len, model.requests.values())) >= least, "too few requests went through")
-        expect(not any("VIOLATION" in self.errors(node) for node in self.nodes), "a violation")
+        expect_safe(not any("VIOLATION" in self.errors(n) for n in self.nodes), "a violation")
         first = min(model.requests)
         restores = sum(word == "restored" and numbers[0] > first
                        for trace in traces for word, numbers in trace)

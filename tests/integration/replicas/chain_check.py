@@ -8,7 +8,7 @@ explain them. The history is linearizable if that order agrees with the clock, w
 import collections
 
 import harness  # noqa: F401
-from checks import expect
+from checks import expect_safe as expect
 
 Write = collections.namedtuple("Write", "index kind session request value time version",
                                defaults=[0])

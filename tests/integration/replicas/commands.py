@@ -8,7 +8,7 @@ import harness  # noqa: F401
 import chain_check
 import vsrun
 from chain import FIRST_HOST, PATIENCE
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_kept, expect_safe
 
 
 class Command:
@@ -48,7 +48,7 @@ def replay(g, directory, *options):
                                       f"trace={trace}", *options])
     index, digest = map(int, done.stdout.split())
     model = g.model()
-    expect_equal("the hash of a replay", digest, model.hashes[index])
-    expect(set(chain_check.writes(chain_check.parse(trace.read_text()))) <= set(model.log),
-           "a replay gives other writes")
+    expect_kept("the hash of a replay", digest, model.hashes[index])
+    expect_safe(set(chain_check.writes(chain_check.parse(trace.read_text()))) <= set(model.log),
+                "a replay gives other writes")
     return index

@@ -3,7 +3,7 @@
 
 import harness  # noqa: F401
 import layerrun
-from checks import expect_equal
+from checks import expect_kept
 from layerrun import reaches
 
 NODES = (1, 2, 3)
@@ -24,7 +24,7 @@ def exchange(members, count):
         m.ask(f"publish {count}")
     for node, m in members.items():
         status = reaches(m, **{f"p{n}": last[n] for n in members if n != node})
-        expect_equal(f"wrong records at node {node}", status["wrong"], "0")
+        expect_kept(f"wrong records at node {node}", status["wrong"], "0")
 
 
 def grown(run, node, before, name):

@@ -13,6 +13,7 @@ import array
 import fcntl
 import json
 import os
+import re
 import signal
 import struct
 import subprocess
@@ -24,7 +25,9 @@ import netns
 import vsrun
 from console import Console, ConsoleError, final_states
 
-TOTEM = {"token": 400, "token_coefficient": 0}
+# A killed daemon is noticed at once, so only a part that silences a host needs the short timeout.
+STEADY = {"token": 3000, "token_coefficient": 0}
+QUICK = {"token": 400, "token_coefficient": 0}
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 WITNESS_BYTES = 16 + (16 << 24)
 NUMBER_BITS = 40
@@ -33,7 +36,7 @@ NO_DAEMON, NEW_GROUP, NO_MAJORITY, FORGOTTEN, NOT_ADDED, DISK_FULL = 1, 2, 3, 4,
 EXT4_IOC_SHUTDOWN, NOLOGFLUSH, LOOP_MAJOR = 0x8004587D, 2, 7
 
 
-class Lost(vsrun.Failed):
+class Lost(vsrun.Unsafe):
     """A write that was acknowledged or applied is not in the history."""
 
 
@@ -51,7 +54,7 @@ def check(history, witness):
     latest = {}
     for index, known in enumerate(history, 1):
         if known and known <= latest.get(known >> NUMBER_BITS, 0):
-            raise vsrun.Failed(f"write {known:x} at index {index} is repeated or out of order")
+            raise vsrun.Unsafe(f"write {known:x} at index {index} is repeated or out of order")
         latest[known >> NUMBER_BITS] = known
     return sum(1 for known in noted[1::2] if known), reads
 
@@ -62,22 +65,23 @@ class Ledgers:
     options: NAME=VALUE of ledger.c for all. disks: each node gets an ext4 of its own, which can
     lose its power or fill up; that needs root. embedded: nodes that run in the replica's process.
     outsider: the kind of one more node, which has no replica and is not started.
+    stretch: a factor for all timers of consensus, for a part that no election may disturb.
     """
 
     def __init__(self, args, nodes=3, replicas=None, durable=True, disks=False, embedded=(),
-                 rate=500, options=None, kind=None, outsider=None, **cluster):
+                 rate=500, options=None, kind=None, outsider=None, stretch=None, **cluster):
         if disks and not os.access("/dev/loop-control", os.W_OK):
             raise vsrun.NotRun("file systems that lose their power need root, and loop devices")
         self.build, self.durable, self.disks, self.embedded = args.build, durable, disks, embedded
         self.nodes = tuple(range(1, nodes + 1))
         self.replicas, self.rate, self.options = replicas or nodes, rate, options or {}
         self.running = {}
-        self.writers = 0
+        self.writers, self.stretch = 0, stretch
         self.program = os.path.join(self.build, "tests", "integration", "ledger")
         kind = kind or netns.Coronet.of_build(args.build)
         kinds = {n: kind for n in self.nodes} | ({nodes + 1: outsider} if outsider else {})
         self.cluster = netns.Cluster(kinds, **{
-            "totem": TOTEM, "extra": "" if durable else QUORUM, **cluster})
+            "totem": STEADY, "extra": "" if durable else QUORUM, **cluster})
         self.witness = os.path.join(self.cluster.dir, "witness")
         with open(self.witness, "wb") as f:
             f.truncate(WITNESS_BYTES)
@@ -93,9 +97,12 @@ class Ledgers:
     def __exit__(self, kind, error, _trace):
         told = self._last_words() if error else ""
         self.cluster.close()
+        if kind is Lost or "was applied here" in told or "acknowledged here" in told:
+            raise Lost(f"{error}{told}") from error
+        if isinstance(error, vsrun.Unsafe) or re.search("VIOLATION|[Aa]ssertion|Sanitizer", told):
+            raise vsrun.Unsafe(f"{error}{told}") from error
         if isinstance(error, (ConsoleError, vsrun.Failed)):
-            lost = kind is Lost or "was applied here" in told or "acknowledged here" in told
-            raise (Lost if lost else vsrun.Failed)(f"{error}{told}") from error
+            raise vsrun.Failed(f"{error}{told}") from error
 
     def _last_words(self):
         told = ""
@@ -147,7 +154,8 @@ class Ledgers:
 
     def environment(self, node):
         """The variables that a replica gets on this node."""
-        return {"CORONET_NODEID": str(node)}
+        return {"CORONET_NODEID": str(node),
+                **({"CORONET_TEST_STRETCH": str(self.stretch)} if self.stretch else {})}
 
     def launch(self, node, **options):
         """A process of ledger.c that is not counted among those that run."""
@@ -205,7 +213,7 @@ class Ledgers:
             console = self.running.pop(node)
             console.kill()
             if console.process.returncode != -signal.SIGKILL:
-                raise vsrun.Failed(f"{console.name} has ended with {console.process.returncode}")
+                raise vsrun.Unsafe(f"{console.name} has ended with {console.process.returncode}")
 
     def freeze(self, *nodes, on=True):
         """SIGSTOP for these replicas, or SIGCONT."""
@@ -307,7 +315,7 @@ class Ledgers:
         time.sleep(seconds)
         for node in nodes:
             if self.running[node].report()["writes"] != 0:
-                raise vsrun.Failed(f"node {node} acknowledges writes, and must not")
+                raise vsrun.Unsafe(f"node {node} acknowledges writes, and must not")
 
     def waits(self, node, reason):
         """Waits until the replica is not ready for this reason. Returns its sentence."""
@@ -331,7 +339,7 @@ class Ledgers:
         def has_words():
             answers.append(answer := self.coronet(at, "ok-to-stop", str(node)))
             if answer.returncode == 0:
-                raise vsrun.Failed(f"ok-to-stop agrees: {answer}")
+                raise vsrun.Unsafe(f"ok-to-stop agrees: {answer}")
             return answer.returncode == 1 and words in answer.stdout
         vsrun.wait_for(has_words, 60, lambda: f"ok-to-stop does not say {words!r}: {answers[-1]}")
 
@@ -365,10 +373,10 @@ class Ledgers:
                 histories.append(array.array("Q", f.read()))
         history = min(histories, key=len)
         if any(other[:len(history)] != history for other in histories):
-            raise vsrun.Failed("the replicas' histories differ")
+            raise vsrun.Unsafe("the replicas' histories differ")
         acknowledged, reads = check(max(histories, key=len), witness)
+        if violations := [n for n in self.nodes if "VIOLATION" in self.errors(n)]:
+            raise vsrun.Unsafe(f"a replica of the nodes {violations} has seen a violation")
         if acknowledged < least or (self.durable and reads == 0):
             raise vsrun.Failed(f"too little went through: {acknowledged} writes, {reads} reads")
-        if violations := [n for n in self.nodes if "VIOLATION" in self.errors(n)]:
-            raise vsrun.Failed(f"a replica of the nodes {violations} has seen a violation")
         return f"{acknowledged} writes acknowledged, none lost; {reads} reads, none stale"

@@ -13,7 +13,7 @@ import harness
 import pki
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_kept, expect_safe
 from dpdk_ring import dpdk_on_hugepages
 
 
@@ -139,10 +139,11 @@ def java(args):
         expect(client.wait(PATIENCE) == 0, lambda: str(out.read_bytes()[-2000:]))
         model, text = g.model(), out.read_bytes()
         (session, requests), = model.requests.items()
-        expect_equal("the requests", [write.value.to_bytes(8, "little") for write in requests],
-                     [b"%08d" % n for n in range(1, 2001)])
+        expect_kept("the requests", [write.value.to_bytes(8, "little") for write in requests],
+                    [b"%08d" % n for n in range(1, 2001)])
         serials = [int(n) for n in re.findall(rb"^reply (\d+): ", text, re.MULTILINE)]
-        expect(len(serials) >= 2000 and serials == list(range(1, len(serials) + 1)), "the replies")
+        expect_safe(len(serials) >= 2000 and serials == list(range(1, len(serials) + 1)),
+                    "the replies")
         expect_equal("the session's end", model.ends, {session: 1})
         return f"2000 requests, {text.count(b'gateway: ')} lost connections"
 

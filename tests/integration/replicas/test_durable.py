@@ -14,7 +14,7 @@ import time
 import harness  # noqa: F401
 import netns
 import vsrun
-from ledger import Ledgers
+from ledger import QUICK, Ledgers
 from replica_faults import (freeze, freeze_daemons, kill, kill_hosts, meanwhile, others,
                             restart_daemons)
 
@@ -57,7 +57,8 @@ def rounds(args, plan, more, options=None, **settings):
     """Runs the plan, and with --full further random faults, up to `more` rounds in all."""
     dice = random.Random(args.seed)
     kinds = sorted({fault for fault, _ in SHORT + plan}, key=lambda fault: fault.__name__)
-    with Ledgers(args, options={"size": 65536, "retention": 1, **(options or {})}, **settings) as g:
+    options = {"size": 65536, "retention": 1, **(options or {})}
+    with Ledgers(args, options=options, totem=QUICK, **settings) as g:
         g.start()
         g.whole()
         for fault, count in plan:

@@ -12,9 +12,8 @@ import harness  # noqa: F401
 import ledger
 import served
 import vsrun
-from chain import STEADY
-from checks import expect, expect_equal
-from ledger import Ledgers
+from checks import expect, expect_equal, expect_safe
+from ledger import QUICK, Ledgers
 
 SILENT = ("--await", "99")  # a member that never sends
 SMALL_BACKLOG = "ipc {\n\tclient_backlog: 8\n}\n"
@@ -104,7 +103,7 @@ def one_hangs(g):
         g.running[node].ask("load 2000")
     g.working(1, 2, writes=2500)
     for node in (1, 2):
-        g.running[node].ask(f"load {g.rate}")
+        g.running[node].ask("load 50")  # so that it catches up on a busy host too
     flood = member(g, "--min", "100000", "--max", "100000", "--rate", "200")
     g.cluster.wait_log(3, "[Dd]isconnect")
     flood.kill()
@@ -141,7 +140,7 @@ def member(g, *options):
 
 def bootstrap_left_on(args):
     """Two replicas in memory restart empty and begin a new history. The third counts its loss."""
-    with Ledgers(args, durable=False, options={"bootstrap": 1}) as g:
+    with Ledgers(args, durable=False, options={"bootstrap": 1}, totem=QUICK) as g:
         g.start()
         g.whole()
         g.verdict(least=1)
@@ -154,8 +153,8 @@ def bootstrap_left_on(args):
         had = g.running[3].status()["index"]
         g.cluster.merge()
         status = g.running[3].wait_ready(3)
-        expect(status["index"] == had or status["rollbacks"] == "1",
-               f"{had} writes are gone in silence: {status}")
+        expect_safe(status["index"] == had or status["rollbacks"] == "1",
+                    f"{had} writes are gone in silence: {status}")
         return f"index {had}, then {status['index']}; rollbacks {status['rollbacks']}"
 
 
@@ -251,8 +250,8 @@ def main():
     large = {"options": {"size": 262144}}
     vsrun.parts(args, [
         ("calls", calls),
-        ("intruders", case(intruders, totem=STEADY)),
-        ("a kill after a merge", case(kill_after_merge)),
+        ("intruders", case(intruders)),
+        ("a kill after a merge", case(kill_after_merge, totem=QUICK)),
         ("daemons restart in turn", case(daemons_restart_in_turn)),
         ("the lowest is behind", case(lowest_is_behind)),
         ("two return empty", case(two_return_empty)),
@@ -263,7 +262,7 @@ def main():
         ("bystanders", case(bystanders)),
         ("beside a slow reader", case(beside_slow_reader, extra=SMALL_BACKLOG, **large)),
         ("in memory: a kill after a merge",
-         case(kill_after_merge, durable=False, options={"load_ms": 500})),
+         case(kill_after_merge, totem=QUICK, durable=False, options={"load_ms": 500})),
         ("in memory: daemons restart in turn", case(daemons_restart_in_turn, durable=False)),
         ("in memory: bootstrap is left on", bootstrap_left_on),
         ("in memory: a receiver hangs", case(receiver_hangs, durable=False, options={

@@ -16,6 +16,7 @@ import ledger
 import served
 import vsrun
 from checks import expect, expect_equal
+from ledger import QUICK
 
 HOUR = 3600
 HUNG_MS = 10 ** 6
@@ -75,7 +76,7 @@ class Group(ledger.Ledgers):
 
 def creator_reboots(args):
     """Without syncs, the creator's log must not fall back to the set of one."""
-    with Group(args, disks=True, options={"no_sync": 1}) as g:
+    with Group(args, disks=True, options={"no_sync": 1}, totem=QUICK) as g:
         g.create()
         g.whole()
         g.cluster.partition([2, 3])
@@ -89,7 +90,7 @@ def creator_reboots(args):
 
 def growing_beside_a_cut(args):
     """Three empty directories found no second group; the three voters, emptied together, do."""
-    with Group(args, nodes=5, replicas=3) as g:
+    with Group(args, nodes=5, replicas=3, totem=QUICK) as g:
         g.begin(1, 2, 3)
         g.wipe(3)
         g.cluster.partition([1, 2], [3, 4, 5])
@@ -122,7 +123,7 @@ def two_histories(args):
 
 
 def main_site_returns(args):
-    with Group(args) as g:
+    with Group(args, totem=QUICK) as g:
         g.begin()
         g.verdict()
         g.kill(1, 2, 3)
@@ -156,7 +157,7 @@ def lose_writes_at_2(g):
 
 
 def backup_is_noticed(args):
-    with Group(args) as g:
+    with Group(args, totem=QUICK) as g:
         lose_writes_at_2(g)
         g.start(2, 3)
         expect("backup" in g.waits(2, ledger.FORGOTTEN), "the reason names no cause")
@@ -167,7 +168,7 @@ def backup_is_noticed(args):
 
 def last_copy_is_kept(args):
     """The daemons restart too, so nobody stops 2 and 3. The group then goes on from 1's log."""
-    with Group(args) as g:
+    with Group(args, totem=QUICK) as g:
         lose_writes_at_2(g)
         g.cluster.kill(2, 3)
         g.rate = 0

@@ -7,14 +7,14 @@ import contextlib
 import os
 import signal
 import sys
-import threading
 import time
 from pathlib import Path
 
 import harness
+import host_stalls
 import layerrun
 import vsrun
-from checks import expect
+from checks import expect, subject_is_a_pause
 
 sys.path.append(os.path.join(harness.ROOT, "perf", "compare"))
 from testbed import configure_by_init, init_command  # noqa: E402
@@ -56,27 +56,6 @@ def group(run, name):
     return replicas
 
 
-@contextlib.contextmanager
-def host_stalls(seconds):
-    """Yields a list of the times at which a CPU had not run a sleeper for so long. The daemons'
-    own count of pauses would also excuse a daemon that blocks on its full link."""
-    def watch(cpu):
-        os.sched_setaffinity(0, {cpu})
-        last = time.monotonic()
-        while not ended.wait(seconds / 5):
-            if (now := time.monotonic()) - last > seconds:
-                stalls.append(now)
-            last = now
-
-    stalls, ended = [], threading.Event()
-    for cpu in os.sched_getaffinity(0):
-        threading.Thread(target=watch, args=(cpu,), daemon=True).start()
-    try:
-        yield stalls
-    finally:
-        ended.set()
-
-
 def send_a_round(run, writers):
     """Waits until each node has sent ROUND more bytes, and each group has committed a write."""
     until = {node: run.figures(node)["transport.tx_bytes"] + ROUND for node in NODES}
@@ -98,26 +77,28 @@ def full_links(args, profile):
     def rings_lost():
         return {node: run.figures(node)["core.handovers"] for node in NODES}
 
-    with ring(args, profile) as run, host_stalls(PROFILES[profile] * 0.7) as stalls:
+    if PROFILES[profile] < host_stalls.STOP_S:
+        subject_is_a_pause("its token timeout is shorter than a stall")
+    with ring(args, profile) as run, host_stalls.Meter() as meter:
         writers = {node: group(run, f"g{node}")[node] for node in NODES}
         run.cluster.rate(f"{LINK_MBIT}mbit")
         before = {node: run.figures(node) for node in NODES}
         began, lost = time.monotonic(), rings_lost()
         for node, (size, window) in LOADS.items():
             writers[node].ask(f"load {size} {window}")
-        starts, spoilt = [began], 0
+        starts, spoilt, excused_until = [began], 0, began
         # Two rounds must count, and most of them.
         while len(starts) - 1 < 2 * spoilt + 2 or time.monotonic() < began + 600 * args.full:
             starts.append(time.monotonic())
             send_a_round(run, writers)
             if (now := rings_lost()) != lost:
                 # The counters lag, so the stall may have been in the round before.
-                expect(stalls and stalls[-1] > starts[-2],
+                expect(meter.since(max(starts[-2], excused_until), PROFILES[profile] * 0.7),
                        f"the rings that each node has lost have gone from {lost} to {now}")
                 if (spoilt := spoilt + 1) > SPOILT_MAX:
-                    raise vsrun.NotRun(f"the host has stalled {len(stalls)} times")
+                    raise vsrun.NotRun(f"the host has stalled in {spoilt} rounds")
                 run.wait()
-                stalls.clear()  # they excuse no further round
+                excused_until = time.monotonic()  # these stalls excuse no further round
                 lost = rings_lost()
         for node in NODES:
             queue = run.cluster.run(node, "tc -s qdisc show dev eth0".split()).stdout

@@ -15,7 +15,7 @@ import harness  # noqa: F401
 import ledger
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_kept, expect_safe
 from commands import Command, replay
 from console import final_states
 from manual_steps import follow
@@ -28,7 +28,7 @@ def back_up(g, path, says="up to index"):
     before = g.model().log[-1].index
     Command(g, "mirror", path, "--once", "--timeout", PATIENCE).ends(0, says)
     replica(g, "verify", path, says="a mirror or a backup")
-    expect(replay(g, path) >= before, "the backup lacks a write from before it")
+    expect_safe(replay(g, path) >= before, "the backup lacks a write from before it")
 
 
 def wait_mirrored(g, path):
@@ -51,11 +51,11 @@ def compare_dumps(g, live, path):
     log = g.model().log
     live.says(f'"index": {log[-1].index},').kill()
     lines = [json.loads(line) for line in live.out.read_text().splitlines()]
-    expect_equal("the followed writes",
-                 [(e["index"], FOLLOWED.index(e["kind"]), e.get("session", 0), e.get("request", 0))
-                  for e in lines], [write[:4] for write in log])
+    expect_kept("the followed writes",
+                [(e["index"], FOLLOWED.index(e["kind"]), e.get("session", 0), e.get("request", 0))
+                 for e in lines], [write[:4] for write in log])
     stored = [e for e in dump(g, path) if e["kind"] in FOLLOWED and not e.get("void")]
-    expect_equal("the mirror's writes", stored, lines[-len(stored):])
+    expect_kept("the mirror's writes", stored, lines[-len(stored):])
 
 
 def has_no_vote(g, path):
@@ -95,7 +95,7 @@ def promotion(args, **options):
         mirror.says("Trying on").kill()
         compare_dumps(g, live.says("Trying on"), path)
         own = [f"own={g.disk(1)}/own"] if options else []
-        expect_equal("a replica's replay", replay(g, g.directory(1), *own), int(state.split()[0]))
+        expect_kept("a replica's replay", replay(g, g.directory(1), *own), int(state.split()[0]))
         g.rate = 0
         has_no_vote(g, path)
         for node in g.nodes:
@@ -103,12 +103,12 @@ def promotion(args, **options):
             pathlib.Path(g.disk(node), "own").unlink(missing_ok=True)
         replica(g, "recover", "--yes", path, status=2, says="with --id")
         follow(g, "Promoting a mirror")
-        expect_equal("the states", final_states(list(g.running.values()), "state"), [state] * 3)
+        expect_kept("the states", final_states(list(g.running.values()), "state"), [state] * 3)
         for other, says in ((path, "another history"), (g.dir / "old1", "is no mirror"),
                             (sample(), 'belongs to the group "sample"')):
             before = contents(other)
             Command(g, "mirror", other).ends(2, says)
-            expect(contents(other) == before, f"{other} has changed")
+            expect_safe(contents(other) == before, f"{other} has changed")
         g.start_clients()
         g.whole()
         return g.verdict()
@@ -148,7 +148,7 @@ def long_log(args, **options):
         Command(g, "dump", "--follow", "--from", old, to=away).says("Trying on").kill()
         interrupt(g, backup)
         replica(g, "verify", backup, says="is sound")
-        expect_equal("the old backup", replay(g, backup), old)
+        expect_kept("the old backup", replay(g, backup), old)
         back_up(g, backup, says="Fetching a new snapshot")
         for name in "segment-*", "snapshot-*":
             g.call()
@@ -229,7 +229,7 @@ def lost_writes(args):
         kept = next(unaware.glob("kept-*"))
         for path in warned, kept, linkless / kept.name:
             replica(g, "verify", path, says="is sound")
-            expect_equal(f"the log of {path}", dump(g, path), had)
+            expect_kept(f"the log of {path}", dump(g, path), had)
             replica(g, "recover", "--yes", "--id=1", path, says="group of one")
         replica(g, "verify", unaware, says="is sound")
 

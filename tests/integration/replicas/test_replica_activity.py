@@ -16,7 +16,6 @@ import harness  # noqa: F401
 import ledger
 import served
 import vsrun
-from chain import STEADY
 from checks import expect, expect_equal
 from ledger import Ledgers
 
@@ -24,7 +23,7 @@ ABSENT = [{"group": "ledger", "voters": [1, 2, 3]}]
 
 
 def measured(args: argparse.Namespace) -> None:
-    with Ledgers(args, rate=200, totem=STEADY) as g, \
+    with Ledgers(args, rate=200) as g, \
             served.Server(args.build, g.cluster.nodes[1].run_dir) as server:
         g.start()
         g.whole()
@@ -86,7 +85,7 @@ def begin(g: Ledgers) -> None:
 
 def absent(args: argparse.Namespace) -> None:
     """Node 4 first starts after the crash, and node 3 misses the retirement."""
-    with Ledgers(args, nodes=4, replicas=3, rate=50, totem=STEADY, extra=ledger.QUORUM) as g, \
+    with Ledgers(args, nodes=4, replicas=3, rate=50, extra=ledger.QUORUM) as g, \
             served.Server(args.build, g.cluster.nodes[1].run_dir) as server:
         begin(g)
         g.coronet(1, "replica", "check", "visited")
@@ -112,7 +111,7 @@ def absent(args: argparse.Namespace) -> None:
 
 def absent_through_restarts(args: argparse.Namespace) -> None:
     """All replicas stop in order, and then all daemons restart."""
-    with Ledgers(args, rate=50, totem=STEADY, extra=ledger.QUORUM) as g:
+    with Ledgers(args, rate=50, extra=ledger.QUORUM) as g:
         begin(g)
         retire(g, 1, "ledger", 2, "still has a replica")
         for node in g.nodes:
@@ -136,7 +135,7 @@ def absent_through_restarts(args: argparse.Namespace) -> None:
 def unseen_by_programs(args: argparse.Namespace) -> None:
     """A program that tracks, lists or deletes all shared keys meets only its own."""
     own = "shared.coronet.groups.own"
-    with Ledgers(args, rate=50, totem=STEADY, extra=ledger.QUORUM) as g:
+    with Ledgers(args, rate=50, extra=ledger.QUORUM) as g:
         events, numbers = Path(g.cluster.dir, "events"), itertools.count()
 
         def tracked(key: str) -> bool:

@@ -13,7 +13,6 @@ import ledger
 import nbd_disk
 import served
 import vsrun
-from chain import STEADY
 from checks import expect, expect_equal
 from console import Console
 from manual_steps import follow
@@ -56,7 +55,7 @@ class OwnLedgers(ledger.Ledgers):
 
 
 def repair(args):
-    with OwnLedgers(args, rate=200, totem=STEADY) as g:
+    with OwnLedgers(args, rate=200) as g:
         g.start()
         g.working(writes=250)
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
@@ -79,7 +78,7 @@ def repair(args):
 
 
 def omissions(args):
-    with ledger.Ledgers(args, rate=100, totem=STEADY) as g:
+    with ledger.Ledgers(args, rate=100) as g:
         check(args, g.cluster, 2, "is coronetd running")
         check(args, g.cluster, 2, "usage", timeout=0)
         g.start()
@@ -101,7 +100,7 @@ def omissions(args):
 
 
 def examples(args):
-    with ledger.Ledgers(args, totem=STEADY) as g:
+    with ledger.Ledgers(args) as g:
         g.cluster.start()
         g.cluster.wait_ring(list(g.nodes))
         for name, sizes, says in (("order_book", [], "are equal"),

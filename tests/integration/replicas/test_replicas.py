@@ -15,13 +15,14 @@ import threading
 import time
 
 import harness  # noqa: F401
+import host_stalls
 import netns
 import vsrun
 from checks import expect_equal
 from console import Console, ConsoleError, fields, final_states
+from ledger import QUICK
 
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
-TOTEM = {"token": 400, "token_coefficient": 0}
 NODES = (1, 2, 3)
 
 
@@ -114,7 +115,7 @@ class Service:
         time.sleep(0.2)
         for node in nodes:
             if self.running[node].report()["writes"] != 0:
-                raise vsrun.Failed(f"node {node} acknowledges writes without a majority")
+                raise vsrun.Unsafe(f"node {node} acknowledges writes without a majority")
 
     def verdict(self):
         self.stopping.set()
@@ -122,13 +123,15 @@ class Service:
         consoles = list(self.running.values())
         states = final_states(consoles, self.example.state)
         if len(set(states)) != 1:
-            raise vsrun.Failed(f"the states differ: {[state[:80] for state in states]}")
+            raise vsrun.Unsafe(f"the states differ: {[state[:80] for state in states]}")
         acked = {mark: console.outcomes[number] for console, number, mark in self.sent
                  if console.outcomes.get(number, "").startswith("done")}
         lost = self.example.missing(consoles[0], states[0], acked)
         statuses = [console.status() for console in consoles]
-        if lost or len(acked) < 50 or any(s["refused"] + s["rollbacks"] != "00" for s in statuses):
-            raise vsrun.Failed(f"of {len(acked)} acknowledged marks, lost: {lost}; {statuses}")
+        if lost or any(s["refused"] + s["rollbacks"] != "00" for s in statuses):
+            raise vsrun.Unsafe(f"of {len(acked)} acknowledged marks, lost: {lost}; {statuses}")
+        if len(acked) < 50:
+            raise vsrun.Failed(f"only {len(acked)} marks were acknowledged")
         return (f"equal after {statuses[0]['index']} writes; {len(acked)} of {len(self.sent)} "
                 "marks acknowledged, none lost")
 
@@ -183,9 +186,9 @@ def shatter(service, _node):
 FAULTS = [(kill_replica, 1), (cut_off, 1), (kill_daemon, 2), (stale_majority, 3), (shatter, 1)]
 
 
-def on_cluster(args, example, body):
+def on_cluster(args, example, body, totem=None):
     kind = netns.Coronet.of_build(args.build)
-    with netns.Cluster({n: kind for n in NODES}, totem=TOTEM, extra=QUORUM) as cluster:
+    with netns.Cluster({n: kind for n in NODES}, totem=totem, extra=QUORUM) as cluster:
         cluster.start()
         cluster.wait_ring(NODES)
         try:
@@ -210,7 +213,10 @@ def faults(args, example):
             service.working(*NODES)
         return service.verdict()
 
-    return on_cluster(args, example, body)
+    # One stall beyond the token timeout does no harm here. But a node that is lost every few
+    # seconds is rightly held down for ever longer, and a replica in memory needs the ring.
+    is_stalled = host_stalls.VARIABLE in os.environ
+    return on_cluster(args, example, body, {**QUICK, "token": 900} if is_stalled else QUICK)
 
 
 def with_directory(service):

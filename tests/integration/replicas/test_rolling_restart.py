@@ -10,7 +10,7 @@ import shlex
 
 import harness
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 from ledger import Ledgers
 
 ROOT = harness.ROOT
@@ -40,7 +40,8 @@ def upgrade(args, durable):
             waits += "copies" in done.stderr
             for other in set(group.nodes) - {node}:
                 status = group.running[other].status()
-                expect(status["state"] != "loading", f"node {node} may stop; {other}: {status}")
+                expect_safe(status["state"] != "loading",
+                            f"node {node} may stop; {other}: {status}")
             group.kill(node)
             group.cluster.stop(node)
             group.working(*group.running)

@@ -18,7 +18,7 @@ import vsrun
 from chain import PATIENCE, Chain
 from checks import Failed, expect
 from dpdk_ring import hugepage_settings
-from ledger import TOTEM
+from ledger import QUICK
 from replica_faults import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
 
 
@@ -78,7 +78,7 @@ def rounds(args, plan, more, **settings):
     """Runs the plan, and with --full further random faults, up to `more` rounds in all."""
     dice = random.Random(args.seed)
     total = max(len(plan), more * args.full)
-    with Chain(args, hosts=8, totem=TOTEM, **settings) as g:
+    with Chain(args, hosts=8, totem=QUICK, **settings) as g:
         g.client_options[g.hosts[0]]["timeout_ms"] = 500
         g.client_options[g.hosts[1]]["size"] = 32768  # so that the replicas take snapshots
         # A created group's log lacks index 1, so a replica without a disk needs a snapshot.

@@ -161,8 +161,9 @@ def begin(g):
 def shown(g):
     wait_service(g, TLS, begun=True, sessions=2, clients=1, followers=1)
     wait_service(g, 3, sessions=2, clients=0, refused=0)
-    text = g.coronet(1, "groups").stdout
-    expect("sessions 2, timers" in text and "clients 1, followers 1, refused" in text, text)
+    vsrun.wait_for(lambda: "sessions 2, timers" in (text := g.coronet(1, "groups").stdout)
+                   and "clients 1, followers 1, refused" in text, PATIENCE,
+                   lambda: g.coronet(1, "groups").stdout)
     labels = f'{{group="ledger",node="{CLEAR}",pid="{g.running[CLEAR].process.pid}"}}'
     with served.Server(g.build, g.cluster.nodes[3].run_dir) as server:
         server.wait_metrics({f"coronet_replica_{name}{labels}": value for name, value in {

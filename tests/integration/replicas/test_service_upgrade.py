@@ -13,7 +13,7 @@ import harness
 import served
 import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 from commands import Command, replay
 from dpdk_ring import dpdk_on_hugepages
 
@@ -123,7 +123,8 @@ def check_backup(g, backup):
     """Its snapshot has version 1, and its log both."""
     Command(g, "mirror", backup, "--once", TIMEOUT).ends(0, "up to index")
     index = replay(g, backup, "min_version=1", "max_version=2")
-    expect(index >= next(w.index for w in g.model().log if w.version == 2), "the backup is short")
+    expect_safe(index >= next(w.index for w in g.model().log if w.version == 2),
+                "the backup is short")
     done = g.cluster.run(FIRST_HOST, [g.program, "-", "-", "0", "replay=1", f"dir={backup}",
                                       "trace=/dev/null", "min_version=1", "max_version=1"],
                          check=False)
@@ -211,7 +212,8 @@ def own_state(args):
         lines = map(json.loads, g.admin(1, "dump", g.directory(1)).splitlines())
         dumped = {line["index"]: line["version"] for line in lines if line["kind"] == "write"}
         expect_equal("the versions in the log", set(dumped.values()), {1, 2})
-        expect(all(dumped.get(w.index, w.version) == w.version for w in g.model().log), str(dumped))
+        expect_safe(all(dumped.get(w.index, w.version) == w.version for w in g.model().log),
+                    str(dumped))
         g.start(1, **NEW)
         g.whole()
         return g.verdict()

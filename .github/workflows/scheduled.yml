@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# What a commit's CI has no time for. Its seeds are fixed, so new ones are tried here.
+# What a commit's CI has no time for. Its seeds are fixed, so new ones are tried here, and the
+# scripts on real daemons run while these are stalled.
 name: Scheduled
 on:
   schedule:
-    - cron: "17 2 * * 1-6" # new seeds
+    - cron: "17 2 * * 1-6" # new seeds, and stalls
     - cron: "17 2 * * 0" # the full tier too
   workflow_dispatch:
 permissions:
@@ -14,6 +15,15 @@ jobs:
     with:
       name: seeds
       command: tests/run --full --suite seeds
+      minutes: 180
+  stalls:
+    uses: ./.github/workflows/run.yml
+    with:
+      name: stalls
+      command: >-
+        tests/run --stalls $(date +%Y%m%d) --suite integration --suite hostile --suite replicas
+        --suite disk --suite faults --suite diagnosis --suite dpdk --suite system
+        --suite monitoring --suite interop --suite parity
       minutes: 180
   full:
     if: github.event.schedule != '17 2 * * 1-6'

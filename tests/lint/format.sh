@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# format.sh [ROOT]
+# format.sh [ROOT [FILE...]]
 #
 # Every C file is as clang-format leaves it, with the .clang-format of the tree.
 # The reference is version 14; later ones check all but the few layouts that they have changed.
@@ -16,8 +16,10 @@ fi
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
-for d in apps controlplane dataplane ipc-shm perf rings tests; do
-	[ ! -d "$d" ] || find "$d" -path '*/bad/*' -prune -o -name '*.[ch]' -print
+[ $# = 0 ] || shift
+[ $# != 0 ] || set -- apps controlplane dataplane ipc-shm perf rings tests
+for d in "$@"; do
+	[ ! -e "$d" ] || find "$d" -path '*/bad/*' -prune -o -name '*.[ch]' -print
 done >"$tmp/list"
 status=0
 xargs -r -n 20 -P "$(nproc)" clang-format --style=file --dry-run -Werror \

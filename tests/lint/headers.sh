@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# headers.sh [ROOT]
+# headers.sh [ROOT [HEADER...]]
 #
 # Each header compiles as the only include of a file, so that none leans on what happened to come
 # before it: all of ours in C; in C++ the installed ones and rings/, which benchmarks include.
@@ -36,12 +36,19 @@ find $dirs -path '*/bad/*' -prune -o -path 'tests/*' -prune -o -name '*.h' -prin
 	while read -r header; do
 		[ -z "$dpdk" ] && grep -q '<rte_\|dpdk/dpdk.h"' "$header" || echo "$header"
 	done >"$tmp/c"
-grep -E '^(ipc-shm/include|rings)/' "$tmp/c" >"$tmp/cxx" || true
 
 for guard in $(xargs grep -h -m 1 '^#ifndef ' <"$tmp/c" | cut -d ' ' -f 2 | sort | uniq -d); do
 	echo "the guard $guard is used by:" $(xargs grep -l "^#ifndef $guard\$" <"$tmp/c")
 	touch "$tmp/clash"
 done
+
+# The guards of all are compared, but only the named headers are compiled.
+if [ $# -gt 1 ]; then
+	shift
+	printf '%s\n' "$@" | grep -Fxf "$tmp/c" >"$tmp/named" || true
+	mv "$tmp/named" "$tmp/c"
+fi
+grep -E '^(ipc-shm/include|rings)/' "$tmp/c" >"$tmp/cxx" || true
 
 touch "$tmp/errors"
 compile c "${CC:-gcc}" -std=gnu17 <"$tmp/c"

@@ -17,6 +17,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "runner"))
 
 import builds  # noqa: E402
+import quick  # noqa: E402
 import scripts  # noqa: E402
 import session  # noqa: E402
 import suites  # noqa: E402
@@ -130,6 +131,7 @@ def part(text, passes):
         log.write("x" * (3 << 20) + text)
     checks.expect(passes, "the cause")
 
+checks.STALL_S = 3600
 checks.run_parts([("a, b", lambda: part("bad", False)),
                   *[(f"fine {i}", lambda: part("good", True)) for i in range(20)]],
                  after=lambda _: shutil.rmtree(folder))
@@ -154,6 +156,75 @@ def failed_part():
     if "a, b: the cause" not in report.file.getvalue().partition("FAILED sim/gcc parts")[2]:
         problems.append("the summary lacks the cause of a failed part")
     return problems
+
+
+STALLED_SCRIPT = """
+import sys
+sys.path.insert(0, sys.argv[1])
+import checks
+
+def part(name, stalled, *errors):
+    errors = list(errors)
+    def run():
+        print("runs:", name)
+        checks.met_stalls([0.7] * stalled, [])
+        if errors:
+            errors.pop(0)()
+    return name, run
+
+def fail():
+    checks.expect(False, "too late")
+
+def lose():
+    checks.expect_safe(False, "a write is lost")
+
+def hide():
+    try:
+        lose()
+    except checks.Failed:
+        fail()
+
+checks.STALL_S = 3600  # the host's own stalls are left out
+checks.run_parts([part("once", True, fail), part("always", True, fail, fail, fail),
+                  part("calm", False, fail), part("lost", True, lose), part("hidden", True, hide)])
+"""
+
+
+def repeats():
+    """Only a part that has failed beside a stall runs again, only once, and not after a lost write.
+    The summary counts the repeats."""
+    report = Report(io.StringIO())
+    with tempfile.TemporaryDirectory() as tmp:
+        run = session.Session(report, tmp, jobs=1, full=False)
+        run.check("sim", builds.GCC, "parts", [sys.executable, "-B", "-c", STALLED_SCRIPT,
+                                               os.path.join(builds.ROOT, "tests/integration")])
+        run.close()
+    text = report.results[0].text
+    report.write_summary(["sim"])
+    runs = "once once always always calm lost hidden".split()
+    if (re.findall(r"runs: (\w+)", text) != runs or "FAILED: always, calm, lost, hidden" not in text
+            or "after a stall: 2\n    sim/parts: once\n" not in report.file.getvalue()):
+        return [f"parts beside stalls end so: {text}"]
+    return []
+
+
+def changes():
+    """--quick sees committed, edited and untracked files of a branch, and picks lints by them."""
+    with tempfile.TemporaryDirectory() as tmp:
+        outside = quick.changed_files(tmp)
+        subprocess.run("git init -q -b main; touch same edited gone; git add .; $commit; "
+                       "git checkout -q -b work; touch added; git add .; $commit; "
+                       "echo >edited; rm gone; touch new", shell=True, cwd=tmp, check=True,
+                       env={**os.environ,
+                            "commit": "git -c user.name=t -c user.email=t@t commit -qm t"})
+        found = quick.changed_files(tmp)
+    names = ("lint_docs", "lint_format", "can_fail_size")
+    picked = [[name for name in names if quick.lint_names([path]).search(name)]
+              for path in ("rings/a.c", "tests/lint/size.py")]
+    if (outside, found, picked) != (None, ["added", "edited", "new"],
+                                    [["lint_docs"], ["lint_docs", "can_fail_size"]]):
+        return [f"--quick finds the changes {outside} and {found}, and runs {picked}"]
+    return []
 
 
 def fake(folder, name, body):
@@ -234,7 +305,8 @@ def ci_hugepages():
 def main():
     """Exit status 0 if each case ends as it should."""
     problems = (outcomes() + phases() + background() + summary() + tables() + installation()
-                + schedule() + failed_part() + ci_total() + ci_failures() + ci_hugepages())
+                + schedule() + failed_part() + repeats() + changes() + ci_total() + ci_failures()
+                + ci_hugepages())
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -15,13 +15,14 @@ import subprocess
 import sys
 import time
 
+import quick
 import suites
 from builds import ROOT
 from report import FAILED, NOT_RUN, PASSED, Report
 from session import Session
 
-OTHER_TIERS = ("tests/run is the default tier, --slow adds the rest of CI, --full the long forms; "
-               "--list names the suites.")
+OTHER_TIERS = ("tests/run is the default tier, --quick less, --slow adds the rest of CI, --full "
+               "the long forms; --list names the suites.")
 
 
 def options():
@@ -29,12 +30,16 @@ def options():
     parser = argparse.ArgumentParser(prog="tests/run", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     which = parser.add_mutually_exclusive_group()
+    which.add_argument("--quick", action="store_true",
+                       help="an incremental build, unit, model, sim, and lints on changed files")
     which.add_argument("--slow", action="store_true",
                        help="the suites that CI runs after the default ones")
     which.add_argument("--suite", action="append", choices=list(suites.SUITES), metavar="NAME",
                        help="only this suite; may be repeated")
     parser.add_argument("--full", action="store_true",
                         help="the long forms; of every suite, unless some are selected")
+    parser.add_argument("--stalls", type=int, nargs="?", const=1, metavar="SEED",
+                        help="stop a random daemon of each script for 0.6 s about every 2 s")
     parser.add_argument("--list", action="store_true", help="list the suites and exit")
     parser.add_argument("--no-install", action="store_true", help="do not install packages")
     parser.add_argument("--out", default=os.path.join(ROOT, "out"),
@@ -44,12 +49,16 @@ def options():
     args = parser.parse_args()
     if args.jobs < 1:
         parser.error("--jobs must be at least 1")
+    if args.quick and args.full:
+        parser.error("--quick has no long form")
     args.out = os.path.abspath(args.out)
     return args
 
 
 def selection(args):
     """The title of the run and its suites."""
+    if args.quick:
+        return "quick tier", quick.SUITES
     if args.suite:
         return "selected suites", [s for s in suites.SUITES.values() if s.name in args.suite]
     if args.full and not args.slow:
@@ -84,6 +93,9 @@ def run(args, title, selected, report):
     report.write(f"Coronet tests, {title}, {'long' if args.full else 'short'} forms: "
                  + ", ".join(s.name for s in selected))
     report.write(circumstances())
+    if args.stalls is not None:
+        report.write(f"Stalls are injected, with the seed {args.stalls}.")
+        os.environ["CORONET_TEST_STALLS"] = str(args.stalls)
     started = time.monotonic()
     session = Session(report, args.out, args.jobs, args.full)
     try:

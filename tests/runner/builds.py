@@ -26,6 +26,7 @@ class Build:
     only: re.Pattern = None  # compile only what the meson tests with a matching name need
     without: tuple = ()  # of these folders, compile only what a meson test needs
     suite: str = None  # with `without`: only the meson tests of this suite count
+    incremental: bool = False  # an existing build is not configured again, unless ninja has to
     folder: str = None  # below --out; by default the name
     # The runtimes of gcc 12's ThreadSanitizer and clang 14's AddressSanitizer crash at start where
     # the kernel randomizes more than 28 address bits.

@@ -3,6 +3,7 @@
 
 import collections
 import dataclasses
+import re
 import threading
 
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
@@ -25,6 +26,10 @@ class Result:
     def __post_init__(self):
         if self.state == NOT_RUN:
             self.text = (self.text.strip().splitlines() or ["no reason given"])[-1]
+
+    def repeats(self):
+        """The parts that checks.run_parts() has run once more, after a failure beside a stall."""
+        return re.findall(r"(?m)^repeated: (.*)$", self.text)
 
     def describe(self, last=0):
         """A title line and the last lines of the text; all of them for 0."""
@@ -77,6 +82,8 @@ class Report:
         slowest = sorted(self.results, key=lambda r: -r.seconds)[:12]
         self.write("slowest: " + ", ".join(f"{r.suite}/{r.name} {r.seconds:.0f} s"
                                            for r in slowest))
+        if repeats := [f"{r.suite}/{r.name}: {part}" for r in self.results for part in r.repeats()]:
+            self.write("\n    ".join([f"parts repeated after a stall: {len(repeats)}", *repeats]))
         for r in self.results:
             if r.state == FAILED:
                 self.write(r.quote(f"FAILED {r.suite}/{r.build} {r.name}", REPEATED_LINES))

@@ -106,11 +106,13 @@ class Session:
             return NOT_RUN, f"{build.compiler} is not installed"
         compilers = {"CC": build.compiler, "CXX": {"gcc": "g++"}.get(build.compiler, "clang++")}
         command = ["meson", "setup", path, builds.ROOT, *build.options]
-        if os.path.exists(os.path.join(path, "build.ninja")):
+        exists = os.path.exists(os.path.join(path, "build.ninja"))
+        if exists:
             command.append("--reconfigure")
         elif os.path.isdir(path):
             shutil.rmtree(path)  # an earlier setup was interrupted
-        status, output = self._execute(command, nice=self._nice(), **compilers)
+        status, output = (0, "") if exists and build.incremental else self._execute(
+            command, nice=self._nice(), **compilers)
         if status == 0:
             targets = builds.targets(path, build)
             command = ["ninja", "-C", path, "--quiet", "-k", "10", "-j", str(self.jobs), *targets]
@@ -125,9 +127,9 @@ class Session:
                                    text=f"the {build.name} build is missing"))
         return path
 
-    def meson(self, suite, build, meson_suite, only=None, long=True):
+    def meson(self, suite, build, meson_suite, only=None, long=True, **variables):
         """Runs a suite of meson tests now. only: a pattern for their names. long: with --full, in
-        their long form."""
+        their long form. variables: for their environment."""
         path = self.require(suite, build, f"all of {meson_suite}")
         if path is None:
             return
@@ -145,7 +147,7 @@ class Session:
         _, output = self._execute(
             [*build.prefix(), "meson", "test", "-C", path, "--no-rebuild", "--logbase", base,
              "-t", str(scale), "--num-processes", str(self.jobs), "--suite", meson_suite, *names],
-            long=self.full and long)
+            long=self.full and long, **variables)
         rows = []
         if os.path.exists(log):
             with open(log, encoding="utf-8", errors="replace") as f:

@@ -48,15 +48,20 @@ def meson_suite(name):
     return lambda session: session.meson(name, GCC, name)
 
 
-def run_sim(session):
-    """The scenarios, the proof of the per-packet assertions, and a sample of the suite swarm."""
-    session.meson("sim", GCC, "sim")
-    path = session.require("sim", GCC, "sim_dassert")
+def run_swarm(session, build, seeds):
+    """The proof of the per-packet assertions, and a sample of the suite swarm."""
+    path = session.require("sim", build, "sim_dassert")
     if path is not None:
-        session.check("sim", GCC, "sim_dassert", [os.path.join(path, "tests/sim/sim_dassert")])
-        session.check("sim", GCC, "sim_swarm",
+        session.check("sim", build, "sim_dassert", [os.path.join(path, "tests/sim/sim_dassert")])
+        session.check("sim", build, "sim_swarm",
                       [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
-                       "--jobs", str(session.jobs), "--seeds", "100"], When.NOW_NICE)
+                       "--jobs", str(session.jobs), "--seeds", str(seeds)], When.NOW_NICE)
+
+
+def run_sim(session):
+    """The scenarios and the simulators."""
+    session.meson("sim", GCC, "sim")
+    run_swarm(session, GCC, 100)
 
 
 def run_tidy(session):

@@ -15,6 +15,8 @@
 /** Seeds with --full, or CORONET_TEST_FULL=1, unless the program has its own number. */
 #define SEEDS_FULL 10000u
 #define MARKS_MAX  64u
+/** With CORONET_TEST_QUICK=1, only one in so many of the short form's seeds runs. */
+#define QUICK_STEP 5u
 /** The ceiling on runs with known violations: so many, and one more for so many seeds. */
 #define KNOWN_LEAST 2u
 #define KNOWN_EVERY 1500u
@@ -118,6 +120,23 @@ static void next_seed(bool jumps)
 	}
 }
 
+static bool is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value != NULL && strcmp(value, "1") == 0;
+}
+
+/** Sets the step too. @return how many seeds run unless the command line says otherwise */
+static uint64_t default_seeds(const struct cn_seeds_program *program, uint64_t n_full)
+{
+	if (is_set("CORONET_TEST_FULL")) {
+		return n_full;
+	}
+	step = is_set("CORONET_TEST_QUICK") ? QUICK_STEP : 1;
+	return (program->n_seeds + step - 1) / step;
+}
+
 int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 {
 	static const struct option longs[] = {{"seed", required_argument, NULL, 's'},
@@ -126,9 +145,8 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		{"transcript", no_argument, NULL, 't'}, {"full", no_argument, NULL, 'l'},
 		{"step", required_argument, NULL, 'p'}, {"no-coverage", no_argument, NULL, 'c'},
 		{NULL, 0, NULL, 0}};
-	const char *full = getenv("CORONET_TEST_FULL");
 	const uint64_t n_full = program->n_full != 0 ? program->n_full : SEEDS_FULL;
-	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? n_full : program->n_seeds;
+	uint64_t n_seeds = default_seeds(program, n_full);
 	uint64_t marks[MARKS_MAX] = {0};
 	const char *until = NULL;
 	bool verbose = false;

@@ -133,7 +133,7 @@ def foreseen(g, r, text):
     device = "device: rxe0"
     cases = [(text.replace(device, wrong), says) for wrong, says in (
         ("device: rxe1", "is on rxe0"), (device + "\n\tport: 2", "is on port 1"),
-        (device + "\n\tpkey: 0x8001", "partition key"))]
+        (device + "\n\tpkey: 32769", "partition key"))]
     g.run(["ip", "addr", "add", "10.9.0.99/32", "dev", "b0"])
     cases.append((text.replace(address(1), "10.9.0.99").replace("\t" + device + "\n", ""),
                   "no RDMA device has"))

@@ -32,7 +32,7 @@ PROCESSES = {"the writer": (WRITER, False), "the follower": (FOLLOWER, False),
              "the writer's daemon": (WRITER, True), "the follower's daemon": (FOLLOWER, True)}
 # Logs reuse their segments after so many snapshots, as they do for the rest of their lives.
 SETTLED = 3
-PATIENCE_S = 60
+PATIENCE_S = 180  # under valgrind, on a busy host
 HUGEPAGES_MIB = 512
 # Valgrind counts `rep movsb` once for each byte.
 WITHOUT_REP = ["env", "GLIBC_TUNABLES=glibc.cpu.x86_rep_movsb_threshold=0x7fffffff"]
@@ -68,7 +68,7 @@ class OnMemif(systems.Replicas):
     def prepare(self) -> None:
         self.socket.unlink(missing_ok=True)
         self.cluster.start(FOLLOWER)
-        self.cluster.wait_log(FOLLOWER, "frames: ")  # memif's client tries only once
+        self.cluster.wait_log(FOLLOWER, "frames: ", PATIENCE_S)  # memif's client tries only once
         self.cluster.start(WRITER)
         self.cluster.wait_ring(PAIR, timeout=PATIENCE_S)
 

@@ -100,8 +100,11 @@ static void peer_ended(struct cn_transport *t, struct cn_rdma_bulk *b)
 
 static void take_offer(struct cn_transport *t, struct cn_rdma_link *l, uint32_t qpn)
 {
-	if (l->bulk.peer_qpn != 0) {
-		peer_ended(t, &l->bulk); /* its END had a key that this node did not have yet */
+	/* The peer has dropped the queue pair that ours is joined to. If ours were replaced, the
+	 * new OFFER could do the same to the peer's, without end. So both sides start over. */
+	if (l->bulk.peer_qpn != 0 && l->bulk.link != NULL) {
+		cn_rdma_link_fail(t, l->bulk.link);
+		return;
 	}
 	l->bulk.peer_qpn = qpn;
 	if (l->bulk.link == NULL) {

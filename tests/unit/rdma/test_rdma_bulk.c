@@ -358,6 +358,24 @@ static void handshake__disturbed_at_any_step__succeeds_in_the_end(void **state)
 	}
 }
 
+/** An END names no queue pair, so one that has crossed an OFFER ends the offered one. */
+static void handshake__late_end_at_any_step__settles_after_a_few_attempts(void **state)
+{
+	(void)state;
+	for (uint32_t turn = 0; turn < 6; turn++) {
+		bed_reset();
+		bed_form(3, CN_RDMA_DATA_MULTICAST);
+		struct cn_rdma_link *l = bed[0].t->peer[0].link;
+
+		cn_rdma_bulk_want(bed[0].t, l);
+		bed_turn(turn);
+		assert_true(cn_rdma_bulk_take_word(bed[0].t, l, CN_RDMA_WORD_BULK_END));
+		bed_turn(3000);
+		assert_in_range(bed[0].t->cm.stats.bulk_attempts, 1, 4);
+		bed_end();
+	}
+}
+
 static void peer_gets_no_queue_pair__says_so_and_backs_off(void **state)
 {
 	(void)state;
@@ -420,6 +438,7 @@ int main(void)
 		CASE(fails_under_load__no_suspicion_and_a_new_one),
 		CASE(device_fails_with_frames_lent__works_after_the_port_is_reopened),
 		CASE(handshake__disturbed_at_any_step__succeeds_in_the_end),
+		CASE(handshake__late_end_at_any_step__settles_after_a_few_attempts),
 		CASE(peer_gets_no_queue_pair__says_so_and_backs_off),
 		CASE(port_is_down__the_page_shows_no_connection),
 	};

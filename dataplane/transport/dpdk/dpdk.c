@@ -361,9 +361,11 @@ static uint32_t dpdk_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 static struct cn_room dpdk_direct_room(
 	struct cn_transport *t, const struct cn_burst *b, uint32_t to)
 {
-	return cn_trunk_direct_room(t, b,
-		t->knet != NULL ? cn_knet_links_to(t->knet->endpoint, to)
-				: cn_trunk_direct_mask(t));
+	if (t->knet == NULL) {
+		return cn_trunk_direct_room(t, b, cn_trunk_direct_mask(t), 1);
+	}
+	return cn_trunk_direct_room(t, b, cn_knet_links_to(t->knet->endpoint, to),
+		cn_knet_fragments(t->knet->endpoint, b));
 }
 
 /* Receiving. */

@@ -316,8 +316,11 @@ uint32_t cn_trunk_direct_mask(struct cn_transport *t)
 	return is_single(t) ? 1 : cn_linkset_mask(&t->trunk.links, false);
 }
 
-struct cn_room cn_trunk_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t mask)
+struct cn_room cn_trunk_direct_room(
+	struct cn_transport *t, const struct cn_burst *b, uint32_t mask, uint32_t fragments)
 {
+	struct cn_room room;
+	uint64_t sent = 0;
 	uint32_t most = 0;
 	bool up = false;
 
@@ -329,10 +332,14 @@ struct cn_room cn_trunk_direct_room(struct cn_transport *t, const struct cn_burs
 			(void)cn_nic_tx_flush(p); /* a part may be enough */
 		}
 		up = true;
+		sent += p->stats.tx_packets;
 		/* The other half is the ring's: cn_nic_tx_takes_direct(). */
 		most = CN_MAX(most, CN_MAX(cn_nic_tx_room(p), CN_DPDK_TXQ / 2) - CN_DPDK_TXQ / 2);
 	}
-	return up ? cn_room_shared(most, b->n_to) : (struct cn_room){.n = b->n};
+	/* An empty queue takes at least one frame, however many packets that is. */
+	room = cn_room_shared(most, CN_MIN(b->n_to * fragments, CN_DPDK_TXQ / 4));
+	room.mark = (uint32_t)sent;
+	return up ? room : (struct cn_room){.n = b->n};
 }
 
 uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b)

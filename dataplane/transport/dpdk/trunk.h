@@ -68,9 +68,15 @@ void cn_trunk_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n)
 /** @return the links that direct datagrams take where knet is not spoken. @role data */
 uint32_t cn_trunk_direct_mask(struct cn_transport *t);
 
-/** As direct_room(), on the link of a mask that has the most. @return as there. @role data */
+/**
+ * As direct_room(), on the link of a mask that has the most.
+ *
+ * @param fragments most packets that a frame takes to one node
+ * @return as there
+ * @role data
+ */
 struct cn_room cn_trunk_direct_room(
-	struct cn_transport *t, const struct cn_burst *b, uint32_t mask);
+	struct cn_transport *t, const struct cn_burst *b, uint32_t mask, uint32_t fragments);
 
 /** As tx_direct(), up to cn_trunk_flush(). @return as there. @role data */
 uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b);

@@ -117,6 +117,9 @@ void cn_knet_caps(const struct cn_knet *k, struct cn_transport_caps *ret);
 /** As tx(). What comes back to this node waits in cn_knet_loop(). @return as there. @role owner */
 uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now);
 
+/** @return the datagrams into which the longest frame of a burst is cut now. @role owner */
+uint32_t cn_knet_fragments(const struct cn_knet *k, const struct cn_burst *burst);
+
 /** As tx_direct(). @return as there. @role owner */
 uint32_t cn_knet_tx_direct(struct cn_knet *k, const struct cn_burst *burst, cn_ns now);
 

@@ -502,6 +502,16 @@ uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns
 
 /* Bursts outside the order. */
 
+uint32_t cn_knet_fragments(const struct cn_knet *k, const struct cn_burst *burst)
+{
+	uint32_t longest = 1;
+
+	for (uint32_t i = 0; i < burst->n; i++) {
+		longest = CN_MAX(longest, cn_frame_len(burst->frame[i]));
+	}
+	return (longest - 1) / (cn_knet_packet_max(k, k->datagram_max) - CN_KNET_DATA_LEN) + 1;
+}
+
 /** Fills the direct batch with the frames from `first` on. @return frames taken, at least one */
 static uint32_t fill_direct(
 	struct cn_knet *k, const struct cn_burst *burst, uint32_t first, cn_ns now)

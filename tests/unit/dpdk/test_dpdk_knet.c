@@ -358,6 +358,19 @@ static void receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs(
 	assert_int_equal(link_status(NULL)->rx_bad_key, 5);
 }
 
+static void direct_room__frames_in_fragments__counts_their_packets(void **state)
+{
+	struct cn_frame f = {.data = message, .len = 1000, .total = 1000};
+	const struct cn_burst b = {.n = 1, .frame = {&f}, .n_to = 1, .to = {2}};
+	uint32_t whole;
+
+	(void)state;
+	open_nodes(CN_FAMILY_IPV4, 1500);
+	whole = cn_dpdk_ops->direct_room(x->t, &b, 2).n;
+	f.len = f.total = 8900;
+	assert_int_equal(cn_dpdk_ops->direct_room(x->t, &b, 2).n, whole / 7);
+}
+
 static void device__is_reset__messages_pass_again(void **state)
 {
 	(void)state;
@@ -399,6 +412,7 @@ int main(void)
 		CASE(send__long_frames__are_sealed_in_the_mbuf_unless_the_pool_is_empty),
 		CASE(send__aes_gcm__reads_the_pools_frame_in_place_and_leaves_it_whole),
 		CASE(receive__burst_with_forgeries__the_others_are_opened_in_their_mbufs),
+		CASE(direct_room__frames_in_fragments__counts_their_packets),
 		CASE(device__is_reset__messages_pass_again),
 		CASE(links_set__other_links_than_the_ports__is_refused),
 	};

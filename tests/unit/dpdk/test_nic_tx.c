@@ -124,11 +124,13 @@ static void direct_room__device_is_full__none_until_it_has_sent(void **state)
 	}
 	assert_true(one.ops->direct_room(one.t, &b, 2).device);
 	assert_true(cn_nic_tx_room(&one.t->port[0]) >= CN_DPDK_TXQ / 2);
+	uint32_t mark = one.ops->direct_room(one.t, &b, 2).mark;
 	for (; n != 0; n--) {
 		assert_int_equal(rte_eth_rx_burst(one.t->port[0].id, 0, &m, 1), 1);
 		rte_pktmbuf_free(m);
 		assert_int_not_equal(one.ops->direct_room(one.t, &b, 2).n, 0);
 	}
+	assert_int_not_equal(one.ops->direct_room(one.t, &b, 2).mark, mark);
 	cn_pool_put(one.pool, b.frame[0]);
 }
 

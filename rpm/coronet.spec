@@ -2,6 +2,7 @@
 # For Enterprise Linux 9. docs/reference/packages.md has the commands, and says what is tested.
 %bcond_with disk
 %bcond_with dpdk
+%bcond_with ipsec_mb
 %bcond_with rdma
 
 %global units %{_prefix}/lib/systemd/system
@@ -15,13 +16,16 @@ Name:           coronet
 Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Cluster engine that is compatible with Corosync
-License:        BSD-3-Clause
+# The second is for XXH3, which is compiled in from the header of xxHash.
+License:        BSD-3-Clause AND BSD-2-Clause
 Source0:        coronet.tar.gz
 BuildRequires:  gcc meson >= 0.63 python3 bzip2-devel xz-devel zlib-devel
 BuildRequires:  pkgconfig(jansson) pkgconfig(libcrypto) pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libqb) pkgconfig(libssl) pkgconfig(libxxhash)
 %{?with_disk:BuildRequires: pkgconfig(nbdkit)}
 %{?with_dpdk:BuildRequires: clang pkgconfig(libbpf) pkgconfig(libdpdk)}
+%{?with_ipsec_mb:BuildRequires: intel-ipsec-mb-devel}
+%{?with_ipsec_mb:Recommends: intel-ipsec-mb}
 %{?with_rdma:BuildRequires: pkgconfig(libibverbs) pkgconfig(librdmacm)}
 Requires:       systemd
 %{?with_disk:Recommends: procps-ng socat}
@@ -65,7 +69,8 @@ host needs no running daemon and no configuration.
 %build
 CFLAGS="%{optflags}" LDFLAGS="%{?build_ldflags}" meson setup out --buildtype=plain \
     --prefix=%{_prefix} --libdir=%{_lib} --libexecdir=libexec --auto-features=disabled \
-    %{?with_dpdk:-Ddpdk=enabled -Dxdp=enabled} %{?with_rdma:-Drdma=enabled} %{?meson_options}
+    %{?with_dpdk:-Ddpdk=enabled -Dxdp=enabled} %{?with_rdma:-Drdma=enabled} \
+    %{?with_ipsec_mb:-Dipsec_mb=enabled} %{?meson_options}
 ninja -C out %{?_smp_mflags}
 
 %install

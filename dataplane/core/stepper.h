@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs the poll core inside somebody else's event loop, in place of cn_core_run(): one step per
+ * Runs the poll core inside somebody else's event loop, in place of cn_core_run(): a step per
  * call, and one descriptor that stands for the transport, both queues and the core's deadline.
  */
 #ifndef CN_STEPPER_H
@@ -43,7 +43,7 @@ void cn_stepper_fini(struct cn_stepper *s);
 void cn_stepper_start(struct cn_stepper *s, struct cn_core *core);
 
 /**
- * Runs one step. Never blocks.
+ * Runs one step, and up to three more while each sends a full burst. Never blocks.
  *
  * @param s   started, and not ended
  * @param now the clock's time

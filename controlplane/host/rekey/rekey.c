@@ -43,6 +43,11 @@ static int pair_alloc(const struct cn_conf_key *key, struct cn_rekey_pair *ret)
 			"OpenSSL's AES-GCM is missing or fails its test, so crypto_gcm has no "
 			"effect. Check the providers in openssl.cnf.");
 	}
+	if (pair.data != NULL) {
+		cn_log(CN_LOG_TOTEM, LOG_INFO, "Encryption library: %s.",
+			cn_crypto_key_library(pair.data) == CN_CRYPTO_IPSEC_MB ? "IPsec-MB"
+									       : "OpenSSL");
+	}
 	*ret = pair;
 	return 0;
 }
@@ -65,11 +70,6 @@ int cn_rekey_init(struct cn_rekey *r, const struct cn_conf_key *key)
 	}
 	*r->sessions = (struct cn_gcm_shared){.wanted = key->gcm};
 	rc = pair_alloc(key, &pair);
-	if (pair.data != NULL) {
-		cn_log(CN_LOG_TOTEM, LOG_INFO, "Encryption library: %s.",
-			cn_crypto_key_library(pair.data) == CN_CRYPTO_IPSEC_MB ? "IPsec-MB"
-									       : "OpenSSL");
-	}
 	*r->ring = (struct cn_keyring){.send = pair.data, .shared = r->sessions};
 	r->sealer = pair.control;
 	r->epoch = cn_keyring_epoch(r->ring);

@@ -11,6 +11,7 @@ import struct
 import sys
 
 AF_XDP, SOL_XDP, XDP_RX_RING, BPF_MAP_TYPE_XSKMAP = 44, 283, 2, 17
+MAPS_MAX = 64  # the kernel's limit for one program
 libbpf = ctypes.CDLL("libbpf.so.1")
 
 
@@ -21,9 +22,10 @@ def info(fd, request):
 
 
 def main(program):
-    ids = (ctypes.c_uint32 * 2)()
+    ids = (ctypes.c_uint32 * MAPS_MAX)()
     # nr_map_ids and map_ids of struct bpf_prog_info
-    info(libbpf.bpf_prog_get_fd_by_id(program), struct.pack("52xIQ", 2, ctypes.addressof(ids)))
+    info(libbpf.bpf_prog_get_fd_by_id(program),
+         struct.pack("52xIQ", MAPS_MAX, ctypes.addressof(ids)))
     sockets = next(fd for fd in map(libbpf.bpf_map_get_fd_by_id, ids)
                    if struct.unpack_from("I", info(fd, bytes(4)))[0] == BPF_MAP_TYPE_XSKMAP)
     unbound = socket.socket(AF_XDP, socket.SOCK_RAW)

@@ -93,21 +93,24 @@ static void seal_configured(struct cn_knet *k, struct cn_knet_batch *b, enum cn_
 	}
 }
 
-/**
- * Makes a frame for all its own packet, by the free bytes around it. That spares a copy.
- *
- * @return [packet_len()] valid until the next call; NULL: it has no such bytes, or is in fragments
- */
-static const uint8_t *wrap_frame(const struct cn_knet *k, const struct cn_knet_draft *d)
+/** Whether a datagram is one whole frame for all, with free bytes for a header and a trailer. */
+static bool can_wrap(const struct cn_knet *k, const struct cn_knet_draft *d)
 {
 	const struct cn_frame *f = d->frame;
 
-	if (k->driver.headroom < CN_KNET_DATA_LEN || !d->data.to_all || f->home != CN_PLANE_DATA ||
-		f->data != f->buf || f->len != d->data.len || d->data.n_fragments != 1 ||
-		f->len + CN_KNET_TRAILER > f->cap) {
-		return NULL;
-	}
-	uint8_t *packet = f->data - CN_KNET_DATA_LEN;
+	return k->driver.headroom >= CN_KNET_DATA_LEN && d->data.to_all &&
+	       f->home == CN_PLANE_DATA && f->data == f->buf && f->len == d->data.len &&
+	       d->data.n_fragments == 1 && f->len + CN_KNET_TRAILER <= f->cap;
+}
+
+/**
+ * Makes a frame its own packet, if can_wrap(). That spares a copy.
+ *
+ * @return [packet_len()] valid until the next call
+ */
+static const uint8_t *wrap_frame(const struct cn_knet *k, const struct cn_knet_draft *d)
+{
+	uint8_t *packet = d->frame->data - CN_KNET_DATA_LEN;
 
 	cn_knet_wire_encode_data((uint16_t)k->me, &d->data, packet);
 	(void)cn_knet_wire_add_trailer(packet, packet_len(d, false), &d->trailer); /* known */
@@ -119,11 +122,12 @@ static void seal_gcm(struct cn_knet *k, struct cn_knet_batch *b)
 	for (uint32_t i = 0; i < b->n_datagrams; i++) {
 		uint32_t len = packet_len(&b->draft[i], true);
 		uint8_t *data = place(k, b, &b->sealed[CN_KNET_FORM_GCM], i, len + CN_GCM_OVERHEAD);
-		const uint8_t *packet = wrap_frame(k, &b->draft[i]);
+		const uint8_t *packet = data + CN_GCM_HEAD;
 
-		if (packet == NULL) {
+		if (can_wrap(k, &b->draft[i])) {
+			packet = wrap_frame(k, &b->draft[i]);
+		} else {
 			write_packet(k, &b->draft[i], true, data + CN_GCM_HEAD);
-			packet = data + CN_GCM_HEAD;
 		}
 		cn_gcm_seal(&k->sessions, packet, len, data);
 	}

@@ -96,6 +96,22 @@ def summary():
     return []
 
 
+def cpu_time():
+    """A suite's row has the CPU time of its checks' children, and none of another suite."""
+    report = Report(io.StringIO())
+    computes = "import time\nwhile time.process_time() < 0.6: pass"
+    with tempfile.TemporaryDirectory() as tmp:
+        run = session.Session(report, tmp, jobs=1, full=False)
+        run.check("sim", builds.GCC, "computes",
+                  ["sh", "-c", '"$0" -c "$1"; true', sys.executable, computes], session.When.POOL)
+        run.check("unit", builds.GCC, "waits", ["sleep", "0.8"])
+        run.finish()
+        run.close()
+    report.write_summary(["sim", "unit"])
+    rows = re.findall(r"(?m)^(\w+) +gcc .* (\d+)$", report.file.getvalue())
+    return [] if rows == [("sim", "1"), ("unit", "0")] else [f"the CPU times are {rows}"]
+
+
 def tables():
     """The runner's tables agree with the scripts and with packages.txt."""
     found = scripts.find()
@@ -306,7 +322,7 @@ def main():
     """Exit status 0 if each case ends as it should."""
     problems = (outcomes() + phases() + background() + summary() + tables() + installation()
                 + schedule() + failed_part() + repeats() + changes() + ci_total() + ci_failures()
-                + ci_hugepages())
+                + ci_hugepages() + cpu_time())
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -103,7 +103,8 @@ def run(args, title, selected, report):
     finally:
         session.close()
     report.write_summary(["build", *suites.SUITES])
-    report.write(f"{time.monotonic() - started:.0f} s in all; the report is in {report.file.name}")
+    report.write(f"{time.monotonic() - started:.0f} s in all, and {sum(report.cpu.values()):.0f} s "
+                 f"of CPU time; the report is in {report.file.name}")
     report.write(f"This run: {title}. {OTHER_TIERS}")
     passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
     strict = args.full or os.environ.get("CI") == "true"

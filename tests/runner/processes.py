@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import select
 import signal
 import subprocess
 import threading
@@ -13,6 +14,22 @@ from builds import ROOT
 NICE, NICE_SPARE = 5, 10
 # A command that was told to stop gets this long to remove its namespaces and files [s].
 GRACE = 10
+
+
+class _Process(subprocess.Popen):
+    """Once it has ended, `cpu` is the time that it and the children it waited for have used [s]."""
+
+    cpu = 0.0
+
+    def wait(self, timeout=None):
+        if self.returncode is None:
+            with open(os.pidfd_open(self.pid), "rb", buffering=0) as end:
+                if not select.select([end], [], [], timeout and max(timeout, 0))[0]:
+                    raise subprocess.TimeoutExpired(self.args, timeout)
+            _, status, used = os.wait4(self.pid, 0)
+            self.returncode = os.waitstatus_to_exitcode(status)
+            self.cpu = used.ru_utime + used.ru_stime
+        return self.returncode
 
 
 def _signal_group(process, signum):
@@ -47,19 +64,19 @@ class Processes:
         self._lock = threading.Lock()
 
     def run(self, command, env, timeout, nice=0):
-        """(exit status, output) of a command; the status is None if it did not start or end.
+        """(exit status, output, CPU time) of a command; no status if it did not start or end.
         nice: its niceness, to leave the CPUs to other tests' daemons, which have timeouts."""
         if nice:
             command = ["nice", "-n", str(nice), *command]
         with self._lock:
             if self._stopped:
-                return None, "the run was interrupted"
+                return None, "the run was interrupted", 0.0
             try:
-                process = subprocess.Popen(command, env=env, cwd=ROOT, stdin=subprocess.DEVNULL,
-                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                           start_new_session=True)
+                process = _Process(command, env=env, cwd=ROOT, stdin=subprocess.DEVNULL,
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                   start_new_session=True)
             except OSError as e:
-                return None, f"cannot be started: {e}"
+                return None, f"cannot be started: {e}", 0.0
             self._running.add(process)
         if nice:
             _lower_priority(process, nice)
@@ -70,7 +87,7 @@ class Processes:
             status, output = None, _stop(process) + f"\ntimed out after {timeout} s".encode()
         with self._lock:
             self._running.remove(process)
-        return status, output.decode(errors="replace")
+        return status, output.decode(errors="replace"), process.cpu
 
     def stop_all(self):
         """Terminates what is running and refuses new commands: ^C does not reach other sessions."""

@@ -48,6 +48,7 @@ class Report:
     def __init__(self, file):
         self.file = file
         self.results = []
+        self.cpu = collections.Counter()  # (suite, build, command): CPU time [s]
         self._lock = threading.Lock()
 
     def write(self, text="", terminal=True):
@@ -63,6 +64,11 @@ class Report:
         if result.state != PASSED:
             self.write(result.describe(SHOWN_LINES))
 
+    def add_cpu(self, row, seconds):
+        """Records CPU time of a command, or of all meson tests of a suite."""
+        with self._lock:
+            self.cpu[row] += seconds
+
     def count(self, state):
         """Number of results in this state."""
         return sum(r.state == state for r in self.results)
@@ -72,16 +78,19 @@ class Report:
         groups = {}
         for r in sorted(self.results, key=lambda r: order.index(r.suite)):
             groups.setdefault((r.suite, r.build), []).append(r)
-        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>8}"
+        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>8}{:>8}"
         self.write()
-        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, "s"))
+        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, "s", "CPU s"))
         for (suite, build), results in groups.items():
             n = collections.Counter(r.state for r in results)
+            cpu = sum(s for key, s in self.cpu.items() if key[:2] == (suite, build))
             self.write(row.format(suite, build, n[PASSED], n[FAILED], n[NOT_RUN],
-                                  round(sum(r.seconds for r in results))))
+                                  round(sum(r.seconds for r in results)), round(cpu)))
         slowest = sorted(self.results, key=lambda r: -r.seconds)[:12]
         self.write("slowest: " + ", ".join(f"{r.suite}/{r.name} {r.seconds:.0f} s"
                                            for r in slowest))
+        self.write("most CPU time: " + ", ".join(
+            f"{suite}/{name} {s:.0f} s" for (suite, _, name), s in self.cpu.most_common(20)))
         if repeats := [f"{r.suite}/{r.name}: {part}" for r in self.results for part in r.repeats()]:
             self.write("\n    ".join([f"parts repeated after a stall: {len(repeats)}", *repeats]))
         for r in self.results:

@@ -72,15 +72,19 @@ class Session:
         self._finishing = threading.Event()
         self._later = {When.GUEST: [], When.ALONE: []}
 
-    def _execute(self, command, long=False, nice=0, **variables):
-        """(exit status or None, output) of a command in the environment of the tests."""
+    def _execute(self, row, command, long=False, nice=0, **variables):
+        """(exit status or None, output) of a command in the environment of the tests. Its CPU time
+        counts for this row of the report: (suite, name of the build, name of the check)."""
         env = {"CORONET_VM_CACHE": os.path.join(self.out, "vm"),
                "CORONET_COMPAT_CACHE": os.path.join(self.out, "compat"),
                **SANITIZER_ENV, **os.environ, **variables}
         env.pop("CORONET_TEST_FULL", None)
         if long:
             env["CORONET_TEST_FULL"] = "1"
-        return self._processes.run(command, env, TIMEOUT_FULL if self.full else TIMEOUT, nice)
+        status, output, cpu = self._processes.run(command, env,
+                                                  TIMEOUT_FULL if self.full else TIMEOUT, nice)
+        self.report.add_cpu(row, cpu)
+        return status, output
 
     def _nice(self):
         """Niceness of a command that computes beside the pool. With the pool idle, a low priority
@@ -105,6 +109,7 @@ class Session:
         if shutil.which(build.compiler) is None:
             return NOT_RUN, f"{build.compiler} is not installed"
         compilers = {"CC": build.compiler, "CXX": {"gcc": "g++"}.get(build.compiler, "clang++")}
+        row = ("build", build.name, build.name)
         command = ["meson", "setup", path, builds.ROOT, *build.options]
         exists = os.path.exists(os.path.join(path, "build.ninja"))
         if exists:
@@ -112,11 +117,11 @@ class Session:
         elif os.path.isdir(path):
             shutil.rmtree(path)  # an earlier setup was interrupted
         status, output = (0, "") if exists and build.incremental else self._execute(
-            command, nice=self._nice(), **compilers)
+            row, command, nice=self._nice(), **compilers)
         if status == 0:
             targets = builds.targets(path, build)
             command = ["ninja", "-C", path, "--quiet", "-k", "10", "-j", str(self.jobs), *targets]
-            status, output = self._execute(command, nice=self._nice(), **compilers)
+            status, output = self._execute(row, command, nice=self._nice(), **compilers)
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
 
     def require(self, suite, build, name):
@@ -145,6 +150,7 @@ class Session:
             os.remove(log)
         scale = build.slowdown * MESON_TIMEOUT_FACTOR
         _, output = self._execute(
+            (suite, build.name, f"all of {meson_suite}"),
             [*build.prefix(), "meson", "test", "-C", path, "--no-rebuild", "--logbase", base,
              "-t", str(scale), "--num-processes", str(self.jobs), "--suite", meson_suite, *names],
             long=self.full and long, **variables)
@@ -186,8 +192,8 @@ class Session:
         stem = f"{suite}-{build.name}-{name}"
         kept = os.path.join(self.out, "failed", stem)
         shutil.rmtree(kept, ignore_errors=True)
-        status, output = self._execute([*build.prefix(), *command], "--full" in command, nice,
-                                       CORONET_TEST_KEEP=kept)
+        status, output = self._execute((suite, build.name, name), [*build.prefix(), *command],
+                                       "--full" in command, nice, CORONET_TEST_KEEP=kept)
         with open(os.path.join(self.out, stem + ".log"), "w", encoding="utf-8") as f:
             f.write(output)
         state = {0: PASSED, SKIPPED: NOT_RUN}.get(status, FAILED)

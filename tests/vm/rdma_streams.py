@@ -90,14 +90,23 @@ def write(writer, count, size=WRITE, window=2):
 
 def flood(r):
     """A member of node 1 offers far more than the link carries, without a stream's window. A peer
-    that falls a whole queue behind the other loses datagrams, but the other must get them all."""
+    that falls a whole queue behind the other loses datagrams, so that it holds up nobody. The other
+    must get them all, and none may be missing that the sender has not counted as dropped."""
+    def got():
+        return [int(m.ask("status", r" wrong=0 .* d1=(\d+) ")[1]) for m in members[1:]]
+
+    def dropped():
+        return r.counter(1, "core.direct_tx_dropped") - dropped_before
+
     argv = [os.path.join(r.build, "tests", "integration", "layer_member"), "datagrams"]
     members = [durable_book.Program(r, f"{i}-flood", argv, r.env(i)) for i in NODES]
     members[0].ask("status", f"members={len(NODES)} ", repeat=True)
     waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
+    dropped_before = r.counter(1, "core.direct_tx_dropped")
     members[0].ask("direct 200 0", "members=")
-    while "200" not in (got := [m.ask("status", r" wrong=0 .* d1=(\d+) ")[1] for m in members[1:]]):
-        r.expect(time.monotonic() < deadline, f"the peers have got {got} of 200 datagrams")
+    while max(counts := got()) != 200 or sum(counts) + dropped() < 400:
+        r.expect(time.monotonic() < deadline,
+                 f"the peers have got {counts} of 200 datagrams, and {dropped()} were dropped")
     r.expect(r.counter(1, "core.direct_tx_waits") > waits, "the link was never full")
     durable_book.kill_all(members)
 
@@ -193,10 +202,31 @@ def upgrade(g, args, version, cipher):
     ended_well(r)
 
 
+def filtered(g, args):
+    """A node of 0.5.0 gets its stream as datagrams: unicasts with the opcode of a UD SEND with
+    immediate data. Behind a filter that picks those out, writes commit in ordered epochs."""
+    r = Ring(g, args.build, "filtered-datagrams", CLEAR)
+    r.old = {3: release.beside(args, "0.5.0").old}
+    r.up()
+    writers = [r.writer(i) for i in NODES]
+    write(writers[0], 2, size=5000)
+    g.run(["nft", "table bridge fault { chain c { type filter hook forward priority 0; meta "
+                  "l4proto udp ip daddr 10.9.0.0/24 @th,64,8 0x65 counter drop; }; }"])
+    writers[0].ask("load 5000 4 10", "writes=")
+    deadline = time.monotonic() + PATIENCE
+    while '"ordered"' not in g.run([r.coronet, "groups", "--json"], env=r.env(1)).text:
+        r.expect(time.monotonic() < deadline, "the group has not fallen back to ordered epochs")
+    write(writers[2], 5, size=5000)
+    g.run(["nft", "delete", "table", "bridge", "fault"])
+    r.end(writers)
+    ended_well(r)
+
+
 def parts(g, args):
     """For vmtest.parts(). Release 0.4.0 is the first with direct datagrams."""
     return ([(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
              for cipher in (CBC, GCM)]
+            + [("streams, filtered beside 0.5.0", lambda: filtered(g, args))]
             + [(f"streams, upgrade from {version}, {cipher}",
                 lambda v=version, c=cipher: upgrade(g, args, v, c))
                for version, cipher in (("0.5.0", CLEAR), ("0.5.0", CBC), ("0.5.0", GCM),

@@ -398,8 +398,11 @@ static uint32_t show_and_flush(struct cn_core *c)
 	return sent;
 }
 
-/** Sends the progress records that are due, and the direct datagrams that are queued. @return 1 if
- * the clients' datagrams need not wait any longer, which is work for the next step */
+/**
+ * Sends the progress records that are due, and the direct datagrams that are queued.
+ *
+ * @return 1 if the clients' datagrams need not wait any longer, which is work for the next step
+ */
 static uint32_t send_unordered(struct cn_core *c)
 {
 	bool held;

@@ -77,8 +77,7 @@ static CN_NOINLINE void disarm(struct cn_stepper *s)
 	s->armed = false;
 }
 
-/** A step sends a few bursts, and the next call may be far off. @return the work of further steps
- */
+/** A step sends a few bursts, and the next call may be far off. @return the further steps' work */
 static CN_NOINLINE uint32_t send_on(struct cn_core *c)
 {
 	uint32_t work = 0;

@@ -125,8 +125,7 @@ struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct 
 		return (struct cn_room){.n = b->n};
 	}
 	if (s->open[at].credit >= need || !is_busy(s, at) || s->open[at].credit >= need) {
-		/* A queueing discipline may cut a send into its packets, which raises the charge.
-		 */
+		/* A queueing discipline may cut a send into packets, which raises the charge. */
 		s->open[at].credit -= CN_MIN(s->open[at].credit, charge_of(b, false));
 		return (struct cn_room){.n = b->n};
 	}

@@ -68,8 +68,7 @@ struct cn_transport_caps {
 				 CN_FRAME_MAX - CN_FRAME_ENCAPSULATION: its recovery fits, too */
 	uint32_t rx_capacity; /**< frames that can be buffered before one is lost */
 	uint32_t window;      /**< largest window that its queues are made for [frames]; 0: any */
-	uint32_t burst_bytes; /**< a call of tx() costs little beside so many bytes; 0: it is costly
-			       */
+	uint32_t burst_bytes; /**< tx() is cheap beside so many bytes; 0: it is costly */
 	uint32_t direct_max;  /**< tx_direct() carries chains this long [bytes]; 0: one packet */
 	uint32_t links;       /**< ways between two nodes; 0 and 1: one */
 	bool multicast;       /**< "to all" is one datagram on the wire */

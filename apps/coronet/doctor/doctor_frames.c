@@ -93,9 +93,8 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 	if (m.ports != UINT32_MAX && m.ports < m.paths) {
 		cn_doctor_say(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
-			"do "
-			"too, long messages gain from `dpdk.port.mtu: %u` and `totem.netmtu: %u` "
-			"on all nodes",
+			"do too, long messages gain from `dpdk.port.mtu: %u` and "
+			"`totem.netmtu: %u` on all nodes",
 			frames, m.paths, m.paths, m.paths - m.headers);
 	} else if (m.ports != UINT32_MAX && c->totem.netmtu == 0) {
 		cn_doctor_say(&x, false,
@@ -105,8 +104,7 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 	} else {
 		cn_doctor_say(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
-			"do "
-			"too, long messages gain from `totem.netmtu: %u` on all nodes",
+			"do too, long messages gain from `totem.netmtu: %u` on all nodes",
 			frames, m.paths, m.paths - m.headers);
 	}
 	return x.n_fix;

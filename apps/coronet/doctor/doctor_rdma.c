@@ -215,8 +215,7 @@ static void check_settings(struct cn_doctor *x, const struct port *p)
 	if (c->pkey >= 0 && !has_pkey(x, p, c->pkey)) {
 		cn_doctor_say(x, false,
 			"RDMA: port %u of %s has no partition key 0x%04x: the subnet manager "
-			"assigns "
-			"them",
+			"assigns them",
 			p->number, p->device, (unsigned)c->pkey);
 	}
 }

@@ -35,8 +35,8 @@ static const char *fault_of(const struct cn_conf *c, const struct cn_conf_node *
 
 		for (unsigned link = 0; link < CN_CONF_LINKS; link++) {
 			if (cn_conf_addr_equal(&n->watch.sa, &other->ring[link].sa)) {
-				return "the ring has that address: choose another of the host, or "
-				       "none";
+				return "the ring has that address: choose another of the host, "
+				       "or none";
 			}
 		}
 		if (family != AF_UNSPEC && family != n->watch.sa.sa.sa_family) {

@@ -10,8 +10,7 @@
 
 struct cn_conf_job;
 
-/** Reads and checks each nodelist.node.N.watch_addr, once the ring's addresses are known. @role any
- */
+/** Reads and checks each node's watch_addr, once the ring's addresses are known. @role any */
 void cn_conf_watch_apply(struct cn_conf_job *j);
 
 /**

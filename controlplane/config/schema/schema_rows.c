@@ -366,8 +366,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Coronet's own. An IP address that the host's kernel has, and no link of "
 			"the ring. Nodes that have one [report a daemon's "
 			"end](daemon.md#watch-addresses) to each other there, which a dedicated "
-			"DPDK "
-			"card cannot."},
+			"DPDK card cannot."},
 	/* Quorum. */
 	{"quorum.provider", STR, RESTART, .deflt_doc = "none: always quorate",
 		FLAGS(BARE | CN_SCHEMA_ANYCASE),

@@ -120,8 +120,7 @@ static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 	} else if (cn_ratelimit_admit(&s->refusals, now, LOG_INTERVAL, 1)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"A datagram from %s to the watch address is ignored: %s. If a node has "
-			"sent "
-			"it, compare the keys and nodelists.",
+			"sent it, compare the keys and nodelists.",
 			cn_conf_addr_text(from, text, sizeof text), why);
 	}
 }

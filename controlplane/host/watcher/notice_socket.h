@@ -34,8 +34,7 @@ struct cn_notice_socket {
 void cn_notice_socket_start(struct cn_notice_socket *s, const struct cn_notice_socket_conf *how,
 	const struct cn_conf *conf);
 
-/** Call it each second: follows a reload, repeats a failed bind, and renews the budget. @role
- * control */
+/** Each second: follows a reload, repeats a failed bind, and renews the budget. @role control */
 void cn_notice_socket_poll(struct cn_notice_socket *s, const struct cn_conf *conf);
 
 /** Reads what has arrived, and passes the authentic notices on. Never waits. @role control */

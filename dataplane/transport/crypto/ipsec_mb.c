@@ -207,8 +207,7 @@ bool cn_ipsec_mb_hmac(struct cn_ipsec_mb *mb, const struct cn_hmac *h,
 		return false;
 	}
 	for (uint32_t i = 0; i < n; i++) {
-		/* Each of libcrypto's states begins with the words that the library goes on from.
-		 */
+		/* Each state of libcrypto begins with the words that IPsec-MB goes on from. */
 		*IMB_GET_NEXT_JOB(&mb->manager) = (IMB_JOB){.cipher_mode = IMB_CIPHER_NULL,
 			.cipher_direction = IMB_DIR_ENCRYPT,
 			.hash_alg = algorithms[h->hash],

@@ -91,8 +91,11 @@ uint32_t cn_dpdk_knet_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_
 
 /* Receiving. */
 
-/** Hands datagrams [n] of a port to the endpoint, which adopts some; frees the others. @return
- * frames in ret [n] */
+/**
+ * Hands datagrams [n] of a port to the endpoint, which adopts some; frees the others.
+ *
+ * @return frames in ret [n]
+ */
 static uint32_t take(struct cn_transport *t, struct cn_frame **datagram, uint32_t n,
 	struct cn_frame **ret, cn_ns now)
 {

@@ -239,8 +239,10 @@ static bool is_alike(const struct cn_tx *a, const struct cn_tx *b)
 	       b->frame->total == a->frame->total;
 }
 
-/** @param ret [CN_NODES_MAX] @return how many nodes get a frame for all; 0 also if one is
- * unresolved */
+/**
+ * @param ret [CN_NODES_MAX] the flows that a frame for all takes
+ * @return how many; 0 also if a node's MAC address is unresolved
+ */
 static uint32_t flows_of(
 	const struct cn_transport *t, const struct cn_tx *tx, const struct cn_netflow **ret)
 {

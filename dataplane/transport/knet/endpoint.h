@@ -71,11 +71,9 @@ struct cn_knet_driver {
 	void *env;
 	struct cn_transport_stats *stats; /**< the endpoint counts all but calls and rx_errors */
 	struct cn_decompress *decompress; /**< NULL: compressed messages are dropped */
-	/** Free bytes before the buffer of each frame of the pool, where a packet's header can go.
-	 */
+	/** Free bytes before the buffer of each frame of the pool, for a packet's header. */
 	uint32_t headroom;
-	bool sends_frames; /**< it sends the pool's frames without a copy, so they are sealed there
-			    */
+	bool sends_frames; /**< it sends the pool's frames without a copy: seal in those */
 };
 
 /**

@@ -97,10 +97,10 @@ struct cn_knet_batch {
 	cn_ns offered_at;  /**< when the driver was last called */
 	cn_ns moved_at;    /**< when the driver last took something */
 	struct cn_knet_draft draft[CN_KNET_BATCH_DATAGRAMS];
-	struct cn_crypto_buf
-		packet[CN_KNET_BATCH_DATAGRAMS]; /**< of the form that is being sealed */
-	struct cn_frame
-		*held[CN_KNET_FORM_N * CN_KNET_BATCH_DATAGRAMS]; /**< [n_held] of all forms */
+	/** Of the form that is being sealed. */
+	struct cn_crypto_buf packet[CN_KNET_BATCH_DATAGRAMS];
+	/** [n_held] The frames that hold datagrams, of all forms. */
+	struct cn_frame *held[CN_KNET_FORM_N * CN_KNET_BATCH_DATAGRAMS];
 	struct cn_knet_out out[CN_KNET_BATCH_OUTS];
 	const struct iovec *offered[CN_KNET_BATCH_OUTS]; /**< where each out began */
 	struct cn_knet_sealed sealed[CN_KNET_FORM_N];

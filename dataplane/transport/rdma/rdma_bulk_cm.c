@@ -36,8 +36,7 @@ void cn_rdma_bulk_cm_wanted(
 	} else {
 		cn_rdma_report_add(&m->report,
 			"replicas' streams to node %u have no RDMA connection of their own, so "
-			"long "
-			"writes cost more CPU time: %s",
+			"long writes cost more CPU time: %s",
 			l->node, lack);
 	}
 }
@@ -111,8 +110,7 @@ static cn_ns keep(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 		m->stats.bulk_timeouts++;
 		cn_rdma_report_add(&m->report,
 			"node %u has not accepted an RDMA connection for replicas' streams, so "
-			"they "
-			"use a slower way: see that node's log",
+			"they use a slower way: see that node's log",
 			l->node);
 		cn_rdma_cm_link_end(m, bulk, now);
 	}

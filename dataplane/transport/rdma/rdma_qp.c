@@ -159,8 +159,8 @@ bool cn_rdma_qp_make_bulk(
 	struct cn_rdma_cm *m, struct cn_rdma_link *bulk, const struct cn_rdma_link *l)
 {
 	struct cn_rdma_port *p = m->port;
-	uint32_t n =
-		m->n_conns + 2; /* every main connection, one that replaces another, and this */
+	/* Every main connection, one that replaces another, and this one. */
+	uint32_t n = m->n_conns + 2;
 
 	for (uint32_t i = 0; i < m->n_conns; i++) {
 		n += m->conn[i].link != NULL && m->conn[i].link->attempts.serial != 0;

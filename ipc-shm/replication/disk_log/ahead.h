@@ -12,10 +12,10 @@
 
 /** It belongs to the submitter, except while a request names it. */
 struct cn_formatted {
-	struct cn_sector
-		*sectors; /**< [CN_BATCH_SPAN_MAX bytes] with the key 0; NULL: not needed yet */
-	size_t len;       /**< of their entries [bytes]; 0: they are used up */
-	uint64_t chain;   /**< of the last entry, which stands for all */
+	/** [CN_BATCH_SPAN_MAX bytes] with the key 0; NULL: not needed yet. */
+	struct cn_sector *sectors;
+	size_t len;     /**< of their entries [bytes]; 0: they are used up */
+	uint64_t chain; /**< of the last entry, which stands for all */
 };
 
 struct cn_ahead {

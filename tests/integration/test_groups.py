@@ -113,7 +113,7 @@ def bench(args):
 
 def faults(args):
     """A partition and its merge, a node that dies and comes back, and quorum gained in a ring."""
-    with vsrun.Run(args.build, extra=groupcheck.VOTEQUORUM, quick=True) as run:
+    with vsrun.Run(args.build, totem=vsrun.SHORT, extra=groupcheck.VOTEQUORUM) as run:
         run.up()
         one, two, three = members = [groupcheck.Member(run, i) for i in run.nodes]
         for _ in range(10 if args.full else 1):
@@ -132,8 +132,8 @@ def faults(args):
         run.cluster.run(3, [sys.executable, "-c", SET_EXPECTED], env=run.kind.load_env())
         three.reach(1, True)
         # The other two have quorum if they start without it.
-        if three.view.position[0] != ring or three.view.confirms:
-            raise vsrun.Unsafe(f"quorum by hand in ring {ring}: {three.view}")
+        expect_safe(not three.view.confirms, f"quorum by hand confirms: {three.view}")
+        expect(three.view.position[0] == ring, f"quorum by hand in ring {ring}: {three.view}")
         run.up(1)
         members.append(groupcheck.Member(run, 1))
         members[-1].reach(2, True)

@@ -115,7 +115,7 @@ def comes_back(args):
 
 def quorum(args):
     """A partition without quorum reads and does not write; what is behind is overwritten."""
-    with Ring(args, totem={"token": 600}, extra=QUORUM) as r:
+    with Ring(args, extra=QUORUM) as r:
         r.start()
         r.wait_ring([1, 2, 3])
         expect("set", r.must(1, "set", "shared.a", "all"), OK)

@@ -27,6 +27,8 @@ from checks import Failed as Failed, NotRun as NotRun, Unsafe  # noqa: F401 (for
 # Settings under which a silent host costs a second or two instead of eight. A stall can then end a
 # ring too, so only a part that waits for such timeouts asks for them, with `quick`.
 QUICK = {"token": 500, "token_coefficient": 100}
+# For a part that waits for such timeouts too, but whose ring a stall must not end.
+SHORT = {"token": 900, "token_coefficient": 0}
 DEFAULTS = {"token": 3000, "token_coefficient": 650}
 CRASHES = (-signal.SIGABRT, -signal.SIGSEGV, -signal.SIGBUS)
 
@@ -238,9 +240,8 @@ class Run:
 
 def sanitized(build):
     """True if a build folder is one with AddressSanitizer."""
-    out = subprocess.run(["meson", "introspect", "--buildoptions", build], capture_output=True,
-                         text=True, check=True).stdout
-    return any(o["name"] == "b_sanitize" and "address" in o["value"] for o in json.loads(out))
+    with open(os.path.join(build, "meson-info", "intro-buildoptions.json"), encoding="utf-8") as f:
+        return any(o["name"] == "b_sanitize" and "address" in o["value"] for o in json.load(f))
 
 
 def wait_for(true, seconds, text):

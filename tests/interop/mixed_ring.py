@@ -6,6 +6,7 @@ import re
 import subprocess
 import time
 
+import checks
 import mixed_merge as merge
 import netns
 import vsrun
@@ -13,7 +14,7 @@ import vsrun
 NODES = (1, 2, 3)
 # Only timeouts reveal a killed Corosync. But a mixed ring may lose messages when it ends, so a
 # stall must not end it.
-SHORT = {"token": 900, "token_coefficient": 0}
+SHORT = vsrun.SHORT
 MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "rrc"}
 # All that a healthy corosync says in such a run; whatever else there is in its log fails the test.
 EXPECTED = re.compile("|".join((
@@ -121,9 +122,11 @@ def part(transport, letters, first):
             before = run.figures(ours)
             all_send(run, COUNT[args.full])
             run.kept_rotating(ours, before)
+            text = kill_each(run, letters, 5 if args.full else 0.7)
+            checks.subject_is_a_pause("in the last step, Corosync's libcpg begins a long message "
+                                      "again whenever one of its pieces has waited for 1 s")
             for size, count in LARGE[args.full]:
                 large(run, size, count)
-            text = kill_each(run, letters, 5 if args.full else 0.7)
             check_logs(run, letters)
             run.cluster.stop()
             return (f"{COUNT[args.full]} messages of {SMALLEST} B to {LONGEST // 1000} KB and some "

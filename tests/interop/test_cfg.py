@@ -26,7 +26,7 @@ from transcripts import fine  # noqa: E402
 # Each part makes a ring of one kind and yields what it saw: (what, text) or (what, (status, text)).
 
 def without_daemon(kind):
-    for argv in ([sys.executable, CALLS, "without"], [CTL], [CTL, "-s"], [CTL, "-n"],
+    for argv in ([sys.executable, "-S", CALLS, "without"], [CTL], [CTL, "-s"], [CTL, "-n"],
                  [CTL, "-R"], [CTL, "-L"], [CTL, "-k", "1"], [CTL, "-a", "1"], [CTL, "-H"]):
         env = {**os.environ, **kind.load_env(), "LD_LIBRARY_PATH": kind.libdir,
                "CORONET_RUNTIME_DIR": os.path.join(isolate.directory(), "nowhere")}
@@ -74,7 +74,7 @@ def ends(kind):
         yield "how it was asked, then", no.communicate(timeout=PATIENCE)[0].splitlines()[0]
         r.cluster.wait_ring([3])
         yes = r.tracker(3, 1)
-        yield "shutdown that all others agree to", r.run(3, sys.executable, CALLS, "asker")
+        yield "shutdown that all others agree to", r.run(3, sys.executable, "-S", CALLS, "asker")
         yield "how it was asked, at last", yes.communicate(timeout=PATIENCE)[0].splitlines()[0]
         yield "status of who was shut down by agreement", r.status(3)
 
@@ -268,7 +268,8 @@ def key_in_a_loop(ours):
             raise vsrun.Failed(f"{lines} lines for 40 values")
 
 
-# A name server on the node's own address that says every address 2.5 s after the question.
+# A name server on the node's own address that says every address 3 s after the question: a
+# daemon that stalls at its limit of 2 s must still wake before the answer.
 SLOW = """import socket, threading
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 s.settimeout(60)
@@ -282,7 +283,7 @@ while True:
     if wanted:
         print(q[12:end], flush=True)
         a += b"\\xc0\\x0c\\0\\1\\0\\1\\0\\0\\0\\1\\0\\4" + bytes([10, 77, 0, 9])
-    threading.Timer(2.5 if wanted else 0, s.sendto, (a, who)).start()
+    threading.Timer(3 if wanted else 0, s.sendto, (a, who)).start()
 """
 
 

@@ -59,11 +59,16 @@ class Ring:
         return p.returncode, out
 
     def calls(self, *what, node=1):
-        return fine(self.run([sys.executable, CALLS, *what], node))
+        return fine(self.run([sys.executable, "-S", CALLS, *what], node))
 
     def tool(self, *argv, node=1):
         status, text = self.run([TOOL, *argv], node)
         return status, plain(text)
+
+    def go_round(self):
+        """Waits until what the nodes have sent has gone round: a probe's join comes behind it."""
+        self.cluster.wait_ring(list(self.kinds))
+        time.sleep(0.1)  # votequorum may answer it with a message of its own
 
     def tool_until(self, line):
         """The same of `-s`, once it has this line: votes go round after a ring has formed."""
@@ -89,7 +94,7 @@ def alike(kind, n):
 # It runs for both kinds, one after the other, and must see the same.
 
 def without_daemon(kind):
-    for argv in ([sys.executable, CALLS, "without"], [TOOL], [TOOL, "-s"], [TOOL, "-l"],
+    for argv in ([sys.executable, "-S", CALLS, "without"], [TOOL], [TOOL, "-s"], [TOOL, "-l"],
                  [TOOL, "-m"], [TOOL, "-e", "1"], [TOOL, "-v", "1"], [TOOL, "-f"], [TOOL, "-V"],
                  [TOOL, "-h"], [TOOL, "-z"], [TOOL, "-o", "z"]):
         env = {**os.environ, "LD_LIBRARY_PATH": kind.libdir, **kind.load_env(),
@@ -131,7 +136,7 @@ def options(kind):
         for i, argv in enumerate(table):
             yield f"{i}: {' '.join([TOOL, *argv])}", r.tool(*argv)
             if "-v" in argv or "-e" in argv:
-                time.sleep(0.2)  # it goes round
+                r.go_round()
         monitor = r.popen(["stdbuf", "-oL", TOOL, "-m"])
         text = vsrun.read_until(monitor, "Membership information")
         r.cluster.kill(3)
@@ -153,18 +158,18 @@ def options(kind):
 def with_device(kind):
     """The tool where a device is at work."""
     with Ring(alike(kind, 2), quorum(device="model: net; votes: 1; timeout: 60000")) as r:
-        p = r.popen([sys.executable, CALLS, "register"])
+        p = r.popen([sys.executable, "-S", CALLS, "register"])
         while not p.stdout.readline().startswith("poll"):
             if p.poll() is not None:
                 raise vsrun.Failed(f"{kind.name}: no device is registered")
-        time.sleep(0.5)
+        r.go_round()
         for argv in (("-s",), ("-l",), ("-s", "-p"), ("-n", "2", "-s"), ("-v", "2", "-n", "0")):
             for node in (1, 2):
                 yield f"node {node}: {' '.join(argv)}", r.tool(*argv, node=node)
-        time.sleep(0.3)
+        r.go_round()
         yield "-s", r.tool("-s")
         yield "-f", r.tool("-f")
-        time.sleep(0.3)
+        r.go_round()
         yield "-s without it", r.tool("-s")
         p.communicate("\n", timeout=60)
 
@@ -349,7 +354,7 @@ def mixed_options(kinds):
                        ("", "model: net; votes: 1; timeout: 60000")):
         for order in ((corosync, coronet, coronet), (coronet, corosync, corosync)):
             with Ring(dict(enumerate(order, 1)), quorum(lines, dev)) as r:
-                p = r.popen([sys.executable, CALLS, "register"]) if dev else None
+                p = r.popen([sys.executable, "-S", CALLS, "register"]) if dev else None
                 agree(r, f"{lines}{dev}: start", [1, 2, 3])
                 if lines.startswith("last"):
                     r.cluster.kill(3)

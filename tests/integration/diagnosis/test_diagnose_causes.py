@@ -135,7 +135,8 @@ def interface(args, transport):
             finds(run, 3, "interface", "interface of this node is down")
             expect_equal("own links", own_links(run, 3), {0: False})
             text = finds_only(run, 3, "interface", "missing", "dropped", "forming")
-            expect(not re.search("firewall|its host", text), text)
+            # A peer that has stalled is rightly reported, with a word about its host.
+            expect(not re.search("firewall|(?<!stalled )its host(?! for load)", text), text)
 
 
 def second_link(args):

@@ -78,8 +78,8 @@ def add_address(node, device):
 def interface_returns(args, transport, cls=LinkLocal):
     """Node 3's address is on another interface too, which is all that it has at its start and after
     the ring's interface is deleted."""
-    with vsrun.Run(args.build, 3, {"ip_version": "ipv6"}, seed=args.seed, family=6,
-                   kind=cls.of_build(args.build), transport=transport, quick=True) as run:
+    with vsrun.Run(args.build, 3, {"ip_version": "ipv6", **vsrun.SHORT}, seed=args.seed, family=6,
+                   kind=cls.of_build(args.build), transport=transport) as run:
         node = run.cluster.nodes[3]
         node.ip("link", "add", "other", "type", "veth", "peer", "name", "other-end")
         for device in ("other", "other-end"):

@@ -10,8 +10,11 @@ address, and theirs when it likes.
 """
 
 import collections
+import contextlib
+import itertools
 import os
 import random
+import signal
 import time
 
 import harness  # noqa: F401
@@ -120,6 +123,25 @@ def park_lies(t):
     }
 
 
+class Trace:
+    """A client's records so far. Waits ask often, so each line is read only once."""
+
+    def __init__(self, client):
+        self.path, self.read, self.by_kind = client.path, 0, collections.defaultdict(list)
+
+    def records(self, kind):
+        """[fields] of each whole line of a kind."""
+        if os.path.exists(self.path):
+            with open(self.path, "rb") as f:
+                f.seek(self.read)
+                new = f.read()
+            new = new[:new.rfind(b"\n") + 1]
+            self.read += len(new)
+            for fields in map(str.split, new.decode().splitlines()):
+                self.by_kind[fields[0]].append(fields)
+        return self.by_kind[kind]
+
+
 class Stage:
     """The two daemons, a client on each, the liar on both cables."""
 
@@ -128,6 +150,7 @@ class Stage:
         self.run.cluster.start(1, 2)
         self.run.wait([1, 2])
         self.clients = [run.client(i, "--rate", 200) for i in (1, 2)]
+        self.traces = [Trace(client) for client in self.clients]
         self.wires = {i: liar.Wire(i) for i in (1, 2)}
         self.begin = 0  # what came before does not count
         self.told_twice = 0  # packets whose copies may have met two rings
@@ -138,25 +161,25 @@ class Stage:
 
     def records(self, kind):
         """What each client has written down of a kind: [[fields]]"""
-        return [[line.split() for line in c.lines()
-                 if line.startswith(kind) and line.endswith("\n")] for c in self.clients]
+        return [trace.records(kind) for trace in self.traces]
 
     def flows(self, least=20):
         """True once each client has got so many messages from each since the last mark()."""
-        for messages in self.records("M "):
-            senders = collections.Counter(w[2] for w in messages if int(w[1]) > self.begin)
+        for messages in self.records("M"):
+            senders = collections.Counter(w[2] for w in itertools.takewhile(
+                lambda w: int(w[1]) > self.begin, reversed(messages)))
             if min(senders["1"], senders["2"]) < least:
                 return False
         return True
 
     def settled(self):
         """True once messages flow and both clients are in the same ring of both daemons."""
-        last = [r[-1][2:] for r in self.records("T ") if r]
+        last = [r[-1][2:] for r in self.records("T") if r]
         return len(last) == 2 and last[0] == last[1] and last[0][2] == "1,2" and self.flows()
 
     def rings(self):
         """How many rings each client has seen; the most of both."""
-        return max(map(len, self.records("T ")))
+        return max(map(len, self.records("T")))
 
     def mark(self):
         self.begin = time.monotonic_ns() // 1000
@@ -186,6 +209,18 @@ class Stage:
             if time.monotonic() > until:
                 raise vsrun.Failed("no token is seen on the wire")
         return wire.latest
+
+    @contextlib.contextmanager
+    def silent(self):
+        """The clients send nothing meanwhile, so a token's numbers are not outdated at once."""
+        for client in self.clients:
+            client.proc.send_signal(signal.SIGSTOP)
+        try:
+            self.token()
+            yield
+        finally:
+            for client in self.clients:
+                client.proc.send_signal(signal.SIGCONT)
 
     def close(self):
         for wire in self.wires.values():
@@ -224,14 +259,17 @@ def check_parks(run):
 
 def count_of_nobody(args):
     """A token that counts frames which nobody has sent does not slow the ring from then on."""
-    with vsrun.Run(args.build, 3, ROTATING, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, {**ROTATING, **({} if args.full else vsrun.SHORT)},
+                   seed=args.seed) as run:
         stage = Stage(run)
         before = full_visits(run)
         for _ in range(50):
-            t = stage.token()
-            stage.send(liar.token(t.nodeid, t.rep, t.ring_seq, t.seq, t.token_seq + 5000,
-                                  fcc=1000000), 3)
-            if stage.token().token_seq - t.token_seq > 4000:
+            with stage.silent():
+                t = stage.token()
+                stage.send(liar.token(t.nodeid, t.rep, t.ring_seq, t.seq, t.token_seq + 5000,
+                                      fcc=1000000), 3)
+                is_taken = stage.token().token_seq - t.token_seq > 4000
+            if is_taken:
                 text = check_visits(run, before, "a token that lies")
                 if stage.token().ring_seq == t.ring_seq:
                     stage.close()
@@ -417,7 +455,8 @@ def mutant(rng, corpus):
 
 def flood(args):
     """Random and mutated packets as fast as they go. Those without Totem's magic number show how
-    many arrive: the ring itself sends none."""
+    many arrive: the ring itself sends none. The socket of a daemon that stalls overflows, so the
+    flood goes on until enough have arrived."""
     count = 1000000 if args.full else 100000
     rng = random.Random(args.seed)
     with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
@@ -425,7 +464,14 @@ def flood(args):
         started = time.monotonic()
         memory = None
         marked = 0
-        for sent in range(count):
+
+        def arrived():
+            return sum(figures[f"{plane}.rx_drop_magic"] for figures in map(run.figures, (1, 2))
+                       for plane in ("srp", "memb")) / marked
+
+        for sent in range(3 * count):
+            if sent >= count and sent % 10000 == 0 and sent * arrived() >= 0.9 * count:
+                break
             if sent % 2000 == 0:
                 corpus = corpus_of(stage)
             node = 1 + sent % 2  # its kernel would drop what comes from its own address
@@ -437,23 +483,21 @@ def flood(args):
                 log = sum(os.path.getsize(run.cluster.nodes[i].log) for i in (1, 2))
             if sent % 10000 == 0:
                 run.check_daemons()
-        rate = count / (time.monotonic() - started)
+        else:
+            raise vsrun.Failed(f"only {arrived():.0%} of the packets have reached a daemon")
+        rate = sent / (time.monotonic() - started)
         run.check_daemons()
         stage.mark()
         vsrun.wait_for(stage.flows, 30, "after the flood nothing flows any more")
         grown = max(run.cluster.memory(i) - memory[i] for i in (1, 2))
         logged = sum(os.path.getsize(run.cluster.nodes[i].log) for i in (1, 2)) - log
         stage.close()
-        arrived = sum(figures[f"{plane}.rx_drop_magic"] for figures in map(run.figures, (1, 2))
-                      for plane in ("srp", "memb")) / marked
-        if arrived < 0.9:
-            raise vsrun.Failed(f"only {arrived:.0%} of the packets have reached a daemon")
         # The frames of both windows, as they are used. AddressSanitizer keeps what is freed.
         if grown > 16 << 20 and not run.kind.load_env():
             raise vsrun.Failed(f"a daemon has grown by {grown >> 10} KiB in three quarters of it")
-        if logged > count // 2:
-            raise vsrun.Failed(f"{logged} bytes of log for {count * 3 // 4} packets")
-        text = (f"{count} packets, {rate:.0f}/s, {arrived:.1%} arrived; "
+        if logged > sent // 2:
+            raise vsrun.Failed(f"{logged} bytes of log for {sent - count // 4} packets")
+        text = (f"{sent} packets, {rate:.0f}/s, {arrived():.1%} arrived; "
                 f"grown by {grown >> 10} KiB, {stage.rings()} rings")
         run.stop()  # LeakSanitizer looks at a daemon's end
         return text

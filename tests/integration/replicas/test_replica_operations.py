@@ -96,7 +96,14 @@ def recover(args):
 def refusals(args):
     with three_of(args, 3) as g:
         def refused(says, *argv):
-            finish(begin(g, 1, "coronet", "replica", *argv, "--timeout=3"), 2, says)
+            """The command tells the last reply before its timeout, which may be an election's."""
+            said = []
+
+            def is_refused():
+                said[:] = [finish(begin(g, 1, "coronet", "replica", *argv, "--timeout=3"), 2)]
+                return says in said[0]
+
+            vsrun.wait_for(is_refused, 60, lambda: f"{argv}: not {says!r}: {said[0]}")
 
         refused("is coronetd running", "add", "ledger", "4")
         g.start()

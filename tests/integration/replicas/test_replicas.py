@@ -15,12 +15,10 @@ import threading
 import time
 
 import harness  # noqa: F401
-import host_stalls
 import netns
 import vsrun
 from checks import expect_equal
 from console import Console, ConsoleError, fields, final_states
-from ledger import QUICK
 
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 NODES = (1, 2, 3)
@@ -213,10 +211,9 @@ def faults(args, example):
             service.working(*NODES)
         return service.verdict()
 
-    # One stall beyond the token timeout does no harm here. But a node that is lost every few
-    # seconds is rightly held down for ever longer, and a replica in memory needs the ring.
-    is_stalled = host_stalls.VARIABLE in os.environ
-    return on_cluster(args, example, body, {**QUICK, "token": 900} if is_stalled else QUICK)
+    # Stalls must not reach the token timeout: a node that is lost every few seconds is rightly held
+    # down for ever longer, and a replica in memory needs the ring.
+    return on_cluster(args, example, body, vsrun.SHORT)
 
 
 def with_directory(service):

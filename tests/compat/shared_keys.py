@@ -11,7 +11,7 @@ import release
 
 import vsrun
 
-KEYSCALL = [sys.executable, os.path.join(release.ROOT, "tests", "integration", "keyscall.py")]
+KEYSCALL = [sys.executable, "-S", os.path.join(release.ROOT, "tests", "integration", "keyscall.py")]
 CS_OK, CS_ERR_TRY_AGAIN, CS_ERR_ACCESS = 1, 6, 11
 UINT32, STRING = 6, 11
 

@@ -36,8 +36,7 @@ def expected_votes(cluster, node):
 def write(tree, folder):
     """Runs three nodes of this version. Leaves the state of NODES in `folder`, and in
     expected.json what the daemons reported before they stopped."""
-    with netns.Cluster(dict.fromkeys((1, 2, 3), tree.kind()), totem=vsrun.QUICK,
-                       extra=TRACKING) as c:
+    with netns.Cluster(dict.fromkeys((1, 2, 3), tree.kind()), extra=TRACKING) as c:
         c.start(1, 2)
         c.wait_ring([1, 2])
         writer = shared_keys.Writer(c, 1)
@@ -64,8 +63,7 @@ def write(tree, folder):
 def open_state(tree, folder, node):
     """Starts a node of this version on the state in `folder` (None: on no state), in a smaller
     cluster whose other node has none. Returns what it has, in the form of expected.json."""
-    with netns.Cluster(dict.fromkeys((node, 2), tree.kind()), totem=vsrun.QUICK,
-                       extra=TRACKING) as c:
+    with netns.Cluster(dict.fromkeys((node, 2), tree.kind()), extra=TRACKING) as c:
         if folder:
             shutil.copytree(f"{folder}/node{node}", c.nodes[node].state_dir, dirs_exist_ok=True)
         c.start(node)

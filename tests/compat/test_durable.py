@@ -15,7 +15,7 @@ from checks import expect, expect_safe
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
-from ledger import QUICK, Ledgers  # noqa: E402
+from ledger import Ledgers  # noqa: E402
 from replica_faults import IS_DATAGRAM, drop  # noqa: E402
 
 
@@ -23,7 +23,7 @@ class Upgraded(Ledgers):
     """The release's ledger.c, on nodes that begin with the release."""
 
     def __init__(self, args, **options):
-        super().__init__(args, kind=args.old.kind(), totem=QUICK,
+        super().__init__(args, kind=args.old.kind(),
                          options={"size": 65536, "retention": 1, **options})
         self.libraries = {}
         self.program = args.old.compile(

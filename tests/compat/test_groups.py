@@ -44,7 +44,7 @@ def groups(args):
     """Members with today's libraries on the daemons of both versions, through a partition."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
     kinds[1].libdir = args.new.libdir
-    with vsrun.Run(args.build, kind=kinds, extra=release.VOTEQUORUM, quick=True) as run:
+    with vsrun.Run(args.build, totem=vsrun.SHORT, kind=kinds, extra=release.VOTEQUORUM) as run:
         run.up()
         one, _, three = members = [groupcheck.Member(run, i) for i in run.nodes]
         for m in members:
@@ -65,8 +65,7 @@ def embedded(args):
     for libraries in (args.new, args.old):
         kinds = {1: libraries.kind(), 2: args.new.kind(), 3: args.old.kind()}
         kinds[1].daemon = program
-        with netns.Cluster(kinds, netns.Knet(crypto="openssl"), totem=vsrun.QUICK,
-                           extra=release.VOTEQUORUM) as c:
+        with netns.Cluster(kinds, netns.Knet(crypto="openssl"), extra=release.VOTEQUORUM) as c:
             c.start()
             c.wait_ring([1, 2, 3])
             with open(f"/proc/{c.nodes[1].daemon.pid}/maps", encoding="utf-8") as f:
@@ -122,7 +121,7 @@ def replicas(args):
     """Each replica in turn is killed and comes back empty as the other version, there and back. So
     each version leads, follows, gives a snapshot to the other and loads one from it."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
-    with netns.Cluster(kinds, totem={"token": 3000}, extra=release.VOTEQUORUM) as c:
+    with netns.Cluster(kinds, extra=release.VOTEQUORUM) as c:
         c.start()
         c.wait_ring([1, 2, 3])
         books = Books(args, c)

@@ -116,7 +116,7 @@ def measured(status):
 def faults(seen):
     """Three nodes that count votes: healthy, then with one fault after the other."""
     kinds = dict.fromkeys((1, 2, 3), seen.tree.kind())
-    with netns.Cluster(kinds, totem=vsrun.QUICK, extra=ALL_OPTIONS) as c:
+    with netns.Cluster(kinds, totem=vsrun.SHORT, extra=ALL_OPTIONS) as c:
         c.start()
         c.wait_ring([1, 2, 3])
         c.popen(1, [seen.tree.program("coronet-bench"), "receive", "-m", "2", "-g", "watched",
@@ -141,7 +141,7 @@ def faults(seen):
 
 def one_way_link(seen):
     """Node 1 does not hear node 3. No quorum provider, so one engine is not configured."""
-    with netns.Cluster(dict.fromkeys((1, 2, 3), seen.tree.kind()), totem=vsrun.QUICK) as c:
+    with netns.Cluster(dict.fromkeys((1, 2, 3), seen.tree.kind()), totem=vsrun.SHORT) as c:
         c.start()
         c.wait_ring([1, 2, 3])
         seen.state(c, "no provider", settled, members=3, quorum="yes, nobody counts votes")
@@ -166,7 +166,7 @@ def stuck_synchronisation(seen):
 
 def beside_corosync(seen):
     """A ring with a Corosync node has no safe delivery."""
-    with netns.Cluster({1: seen.tree.kind(), 2: netns.Corosync()}, totem=vsrun.QUICK) as c:
+    with netns.Cluster({1: seen.tree.kind(), 2: netns.Corosync()}) as c:
         c.start()
         c.wait_ring([1, 2])
         seen.state(c, "mixed", settled, members=2, safe_delivery=0)
@@ -175,7 +175,7 @@ def beside_corosync(seen):
 def knet_links(seen):
     """knet has keys and metrics for each link, and `coronet serve` a page of metrics."""
     with netns.Cluster(dict.fromkeys((1, 2), seen.tree.kind()), netns.Knet(2, "openssl"),
-                       totem=vsrun.QUICK, extra=release.VOTEQUORUM) as c:
+                       extra=release.VOTEQUORUM) as c:
         c.start()
         c.wait_ring([1, 2])
         seen.state(c, "knet", lambda status: measured(status) and all(

@@ -136,7 +136,7 @@ def engine(args):
     module = args.old.compile_engine(source)
     args.new.compile_engine(source)  # the source still compiles, too
     kinds = {1: args.new.kind(module), 2: args.old.kind(module), 3: args.new.kind(module)}
-    with netns.Cluster(kinds, totem=vsrun.QUICK) as c:
+    with netns.Cluster(kinds, totem=vsrun.SHORT) as c:
         def notices(node):
             listed = c.run(node, ["corosync-cmapctl", "runtime.notice."], check=False).stdout
             return re.findall(r"^runtime\.notice\.\d+ \(str\) = (.*)$", listed, re.M)

@@ -111,9 +111,9 @@ def check_features(run):
 
 def rolling(args):
     steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
-    first = args.old.name == "0.1.0"  # it has no knet, and no parked token
-    with vsrun.Run(args.build, 3, quick=True, seed=args.seed, kind=args.old.kind(),
-                   transport="udpu" if first else netns.Knet(2, "openssl"),
+    first = args.old.name == "0.1.0"  # it has no knet and no parked token, and notices no kill
+    with vsrun.Run(args.build, 3, vsrun.SHORT if first else None, seed=args.seed,
+                   kind=args.old.kind(), transport="udpu" if first else netns.Knet(2, "openssl"),
                    extra=release.VOTEQUORUM + ("" if first else GCM)) as run:
         run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
         run.up()
@@ -148,7 +148,7 @@ def af_xdp(args, is_tunnel):
     kind = args.old.kind(cls=netns.CoronetXdp)
     kind.device = "vx0" if is_tunnel else "eth0"
     load = ("--rate", args.rate, "--max", 12000)
-    with vsrun.Run(args.build, 2, quick=True, seed=args.seed, kind=kind) as run:
+    with vsrun.Run(args.build, 2, seed=args.seed, kind=kind) as run:
         for i, node in run.cluster.nodes.items():
             run.cluster.run(i, ["sh", "-ec", TUNNEL.format(me=i, peer=3 - i, address=node.addr)
                                 if is_tunnel else FIREWALL])
@@ -197,7 +197,7 @@ def safe_flood(args):
     """Today's node packs SAFE messages together, and the release's delivers each as SAFE."""
     count = 20_000
     bench = [os.path.join(args.build, "apps", "bench", "coronet-bench"), "--members=2"]
-    with vsrun.Run(args.build, 2, quick=True, seed=args.seed, kind=args.new.kind()) as run:
+    with vsrun.Run(args.build, 2, seed=args.seed, kind=args.new.kind()) as run:
         run.cluster.nodes[2].kind = args.old.kind()
         run.up()
         check_features(run)
@@ -219,7 +219,7 @@ def af_xdp_under_ipsec(args):
     for device, directions, order in cases if args.full else cases[:1]:
         kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
         kinds[1].device = device
-        with vsrun.Run(args.build, 2, quick=True, kind=kinds) as run:
+        with vsrun.Run(args.build, 2, kind=kinds) as run:
             for node, direction in itertools.product(run.cluster.nodes.values(), directions):
                 node.ip(*f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp".split())
             for nodeid in order:
@@ -230,8 +230,7 @@ def af_xdp_under_ipsec(args):
 def mixed_patience(args):
     """The release drops a silent node after one lease, and patient nodes must go along with it."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
-    with vsrun.Run(args.build, 3, {"token": 2000}, quick=False, kind=kinds,
-                   extra=release.VOTEQUORUM) as run:
+    with vsrun.Run(args.build, 3, {"token": 2000}, kind=kinds, extra=release.VOTEQUORUM) as run:
         for i in (2, 3):
             run.cluster.set_conf(i, run.cluster.conf(run.cluster.nodes[i]).replace(
                 "\ttoken: 2000\n", "\ttoken: 2000\n\tpatience: corosync\n"))

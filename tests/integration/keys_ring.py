@@ -24,8 +24,8 @@ class Ring(netns.Cluster):
 
     def call(self, node, *argv, **kw):
         """A keyscall.py in a node."""
-        return self.popen(node, [sys.executable, CALL, *map(str, argv)], stdout=subprocess.PIPE,
-                          text=True, env=self.nodes[node].kind.load_env(), **kw)
+        return self.popen(node, [sys.executable, "-S", CALL, *map(str, argv)], text=True,
+                          stdout=subprocess.PIPE, env=self.nodes[node].kind.load_env(), **kw)
 
     def once(self, node, *argv):
         """The error of one call, made by a client that lives as long as the daemon."""

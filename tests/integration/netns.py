@@ -16,9 +16,9 @@ that process and ends with it; every file lives in its temporary directory.
         c.run(1, ["coronet-bench", "throughput"])
 """
 
+import ast
 import ctypes
 import ipaddress
-import json
 import os
 import re
 import shutil
@@ -27,6 +27,7 @@ import subprocess
 import sys
 import time
 
+import build_files
 import isolate
 from checks import NotRun, Unsafe
 from clusterconf import Knet, conf_text
@@ -120,11 +121,8 @@ class Coronet(Kind):
     @classmethod
     def of_build(cls, build, args=()):
         """What a meson build folder holds."""
-        libdirs = _folders_with(build, lambda f: re.fullmatch(r"lib[a-z_]+\.so\.\d", f))
-        engines = [os.path.join(folder, f)
-                   for folder in _folders_with(os.path.join(build, "controlplane", "engines"),
-                                               lambda f: f.endswith(".so"))
-                   for f in os.listdir(folder) if f.endswith(".so")]
+        libdirs = build_files.library_folders(build)
+        engines = build_files.engines(build)
         if not libdirs or not engines:
             raise NetnsError(f"{build}: no client libraries or no engines are built there")
         return cls(os.path.join(build, "apps", "coronetd", "coronetd"), ":".join(libdirs),
@@ -156,8 +154,7 @@ class Coronet(Kind):
         for folder in self.libdir.split(":"):
             library = os.path.join(folder, "libcpg.so.4")
             if os.path.exists(library):
-                out = subprocess.run(["ldd", library], capture_output=True, text=True, check=False)
-                for line in out.stdout.splitlines():
+                for line in build_files.ldd(library):
                     if "libasan" in line or "libtsan" in line:
                         # An interpreter's own leaks are not the question.
                         return {"LD_PRELOAD": line.split()[2], "ASAN_OPTIONS": "detect_leaks=0"}
@@ -527,7 +524,7 @@ class Cluster:
                 tail = "\n".join(self.log_text(i).splitlines()[-8:])
                 bad.append(f"node {i}: ring is {out.strip()}, not {text}; its log ends:\n{tail}")
             else:
-                result[i] = json.loads(out)
+                result[i] = ast.literal_eval(out)
         if bad:
             raise (NetnsError if all(map(self.alive, procs)) else Crashed)("\n".join(bad))
         return result
@@ -767,10 +764,6 @@ class Cluster:
     def _signal(node, signum):
         if node.daemon is not None and node.daemon.poll() is None:
             node.daemon.send_signal(signum)
-
-
-def _folders_with(top, wanted):
-    return sorted(folder for folder, _, files in os.walk(top) if any(wanted(f) for f in files))
 
 
 def _run(argv, **kw):

@@ -17,7 +17,7 @@ class Member:
 
     def __init__(self, run, node, group):
         self.proc = run.cluster.popen(
-            node, [sys.executable, os.path.join(HERE, "pacedclient.py"), group],
+            node, [sys.executable, "-S", os.path.join(HERE, "pacedclient.py"), group],
             env=run.cluster.nodes[node].kind.load_env(), stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, text=True)
         self.pid = self.proc.pid

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Waits until the local node's ring has given members, and prints the ring as one line of JSON.
+"""Waits until the local node's ring has given members, and prints the ring as a Python literal.
 
 Run by netns.Cluster inside a node, with that node's environment: it loads whichever libcpg.so.4 the
 environment leads to, so it asks Corosync and Coronet alike. Uses nothing but libcpg.
@@ -10,7 +10,6 @@ Exit status 0: the ring has exactly these members. 1: it did not come to that in
 """
 
 import ctypes
-import json
 import os
 import select
 import sys
@@ -118,10 +117,10 @@ def main():
             probe.close()
             connected = False
         elif probe.ring is not None and probe.ring["members"] == want:
-            print(json.dumps(probe.ring))
+            print(probe.ring)
             probe.close()
             return 0
-    print(json.dumps(probe.ring))
+    print(probe.ring)
     probe.close()
     return 1
 

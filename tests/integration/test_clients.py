@@ -22,7 +22,7 @@ FLOOD = ("--brief", "--min", 64, "--max", 64, "--rate", 0, "--safe", 0)
 
 def call(run, node, *args, **kw):
     """Starts cpgcall.py in a node."""
-    return run.cluster.popen(node, [sys.executable, CALL, *map(str, args)],
+    return run.cluster.popen(node, [sys.executable, "-S", CALL, *map(str, args)],
                              env=run.kind.load_env(), stdout=subprocess.PIPE, text=True, **kw)
 
 

@@ -208,7 +208,7 @@ def stopped_tracker(args):
     with vsrun.Run(args.build, 1, totem={"token": 3000}, seed=args.seed,
                    extra="ipc {\n\tclient_backlog: 2\n\tclient_patience: 600000\n}\n") as run:
         run.up()
-        call = [sys.executable, os.path.join(HERE, "keyscall.py")]
+        call = [sys.executable, "-S", os.path.join(HERE, "keyscall.py")]
         tracker = run.cluster.popen(1, call + ["track"], env=run.kind.load_env(),
                                     stdout=subprocess.PIPE, text=True)
         expect("ready" in vsrun.read_until(tracker, "ready"), "the tracker does not start")

@@ -61,7 +61,7 @@ class Ring:
 
     def tracker(self, node, answer):
         """A program that tracks shutdowns and answers so; it does by now."""
-        p = self.popen(node, [sys.executable, CALLS, "tracker", str(answer)])
+        p = self.popen(node, [sys.executable, "-S", CALLS, "tracker", str(answer)])
         first = p.stdout.readline()
         if first != "tracks 1\n":
             raise vsrun.Failed(f"tracker says {first!r}")

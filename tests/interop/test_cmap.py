@@ -80,11 +80,11 @@ class Ring:
 # function of its own that compares.
 
 def calls(r):
-    yield "libcmap", fine(r.run([sys.executable, CALLS]))
+    yield "libcmap", fine(r.run([sys.executable, "-S", CALLS]))
 
 
 def without_daemon(r):
-    for argv in ([sys.executable, CALLS, "without"], [CTL], [CTL, "-g", "totem.version"],
+    for argv in ([sys.executable, "-S", CALLS, "without"], [CTL], [CTL, "-g", "totem.version"],
                  [CTL, "-s", "a.b", "u8", "1"]):
         env = {**os.environ, "LD_LIBRARY_PATH": r.kind.libdir,
                "CORONET_RUNTIME_DIR": os.path.join(isolate.directory(), "nowhere")}

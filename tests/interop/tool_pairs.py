@@ -252,7 +252,7 @@ def without_provider(args, kind, joiner, names):
 
 def ends(p):
     c = p.cluster
-    objector = c.popen(1, [sys.executable, CALLS, "tracker", "0"], env=p.kind.load_env(),
+    objector = c.popen(1, [sys.executable, "-S", CALLS, "tracker", "0"], env=p.kind.load_env(),
                        stdout=subprocess.PIPE)
     objector.stdout.readline()
     p.same("corosync-cfgtool -H")

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Where a build has its libraries and engines, and what a library loads. A script asks for each
+cluster and each client, so the slow answers are kept."""
+
+import functools
+import os
+import re
+import subprocess
+
+
+@functools.cache
+def library_folders(build):
+    """The folders with client libraries."""
+    return sorted(folder for folder, _, files in os.walk(build)
+                  if any(re.fullmatch(r"lib[a-z_]+\.so\.\d", name) for name in files))
+
+
+def engines(build):
+    """The paths of the engine modules."""
+    return sorted(os.path.join(folder, name)
+                  for folder, _, files in os.walk(os.path.join(build, "controlplane", "engines"))
+                  for name in files if name.endswith(".so"))
+
+
+@functools.cache
+def ldd(library):
+    """The lines that ldd prints."""
+    return subprocess.run(["ldd", library], capture_output=True, text=True,
+                          check=False).stdout.splitlines()

@@ -13,8 +13,10 @@ import vsrun
 
 NODES = (1, 2, 3)
 # Only timeouts reveal a killed Corosync. But a mixed ring may lose messages when it ends, so a
-# stall must not end it.
-SHORT = vsrun.SHORT
+# stall must not end it, even while all nodes send as fast as they can.
+SHORT = {**vsrun.SHORT, "token": 1500}
+# A client's record of a change in which a member has left with its node.
+NODE_DOWN = re.compile(r"C [^|]*\|[^|]*\.3[,|]")
 MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "rrc"}
 # All that a healthy corosync says in such a run; whatever else there is in its log fails the test.
 EXPECTED = re.compile("|".join((
@@ -52,7 +54,14 @@ def all_send(run, count):
     for n in NODES:
         run.client(n, "--min", SMALLEST, "--max", LONGEST, "--rate", 0, "--safe", 0,
                    "--count", count, "--await", len(NODES))
-    run.clients_have(count * len(NODES), 600)
+
+    def has_all(client):
+        lines = client.lines()
+        checks.expect(not any(map(NODE_DOWN.match, lines)), "the ring has split without a fault")
+        return sum(line.startswith("M ") for line in lines) >= count * len(NODES)
+
+    vsrun.wait_for(lambda: all(map(has_all, run.running())), 600,
+                   lambda: f"the clients have {[c.got() for c in run.clients]} messages")
     run.finish()
     run.verdict(least=len(NODES) ** 2 * count)
     run.clients = []

@@ -57,7 +57,8 @@ def traced(cluster, node):
         tracer.wait()
         tracer.stderr.close()
     with open(path, encoding="utf-8") as f:
-        calls += f.read().splitlines()
+        # strace notes signals too, such as those of a stall.
+        calls += [line for line in f.read().splitlines() if not line.startswith("--- ")]
 
 
 def counter(run, node, name):

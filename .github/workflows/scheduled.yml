@@ -4,7 +4,7 @@
 name: Scheduled
 on:
   schedule:
-    - cron: "17 2 * * 1-6" # new seeds, and stalls
+    - cron: "17 2 * * 1-6" # new seeds, libFuzzer, and stalls
     - cron: "17 2 * * 0" # the full tier too
   workflow_dispatch:
 permissions:
@@ -16,6 +16,12 @@ jobs:
       name: seeds
       command: tests/run --full --suite seeds
       minutes: 180
+  fuzz:
+    uses: ./.github/workflows/run.yml
+    with:
+      name: fuzz
+      command: tests/run --full --suite fuzz
+      minutes: 180
   stalls:
     uses: ./.github/workflows/run.yml
     with:
@@ -23,7 +29,7 @@ jobs:
       command: >-
         tests/run --stalls $(date +%Y%m%d) --suite integration --suite hostile --suite replicas
         --suite disk --suite faults --suite diagnosis --suite dpdk --suite system
-        --suite monitoring --suite interop --suite parity
+        --suite monitoring --suite interop --suite parity --suite compat
       minutes: 180
   full:
     if: github.event.schedule != '17 2 * * 1-6'
@@ -33,7 +39,7 @@ jobs:
         # A job may take six hours. el9 is left out: it needs micromamba, which Debian 12 lacks.
         suites:
           - lint unit model sim integration tidy spin
-          - swarm mutants fuzz large
+          - swarm mutants large
           - asan tsan
           - hostile faults diagnosis dpdk system monitoring browser
           - replicas disk compat

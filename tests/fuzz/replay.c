@@ -19,6 +19,8 @@
 #define FILES_MAX 4096u
 /* Most changes that are made to one input. */
 #define CHANGES_MAX 8u
+/* With CORONET_TEST_QUICK=1, the number of mutations is divided by this. */
+#define QUICK_DIVISOR 10u
 
 struct input {
 	uint8_t *data;
@@ -166,6 +168,10 @@ int main(int argc, char **argv)
 	if (i + 1 != argc) {
 		(void)fprintf(stderr, "usage: %s [--mutate N] [--seed S] DIRECTORY\n", argv[0]);
 		return 1;
+	}
+	const char *quick = getenv("CORONET_TEST_QUICK");
+	if (quick != NULL && strcmp(quick, "1") == 0) {
+		n_mutations /= QUICK_DIVISOR;
 	}
 	random_state = seed * 0x9e3779b97f4a7c15u + 1;
 	read_corpus(argv[i]);

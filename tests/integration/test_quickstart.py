@@ -5,7 +5,8 @@ digests twice, a configuration change in between, nothing left running. Then wit
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
 --orderbook kills all nodes and ends with three equal books, --disk with a disk that equals its
 image. --help answers without a build.
---dpdk and --rdma end with a comparison. The short form leaves out root and --rdma.
+--dpdk and --rdma end with a comparison. The short form leaves out root and --rdma, and does not
+optimize.
 """
 
 import argparse
@@ -212,6 +213,8 @@ def run_as(user, folder, full):
     os.mkdir(home)
     env = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": home,
            "LANG": "C.UTF-8"}
+    if not full:
+        env["CFLAGS"] = "-O0 -g0"  # the optimizer would take two thirds of the build's time
     argv = ["./quickstart"]
     if user is not None:
         subprocess.run(["chown", "-R", f"{user}:{user}", folder], check=True)

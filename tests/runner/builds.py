@@ -11,8 +11,9 @@ import subprocess
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 # The meson tests in which two threads take part. ThreadSanitizer sees nothing between processes.
-THREADED = re.compile(r"rings_|stress_rings|ipc_(?!processes)|core_|link|planes|host_|"
-                      r"model_(spsc|bell|pool)|(keys_|number_|^)store|conf_names|rdma_parts")
+THREADED = re.compile(r"rings_|stress_rings|ipc_(?!processes)|core_|(?<!sim_)link|planes|"
+                      r"host_|model_(spsc|bell|pool)|(keys_|number_|^)store|conf_names|"
+                      r"rdma_parts")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,12 +46,15 @@ class Build:
 CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", "-Dwerror=true", "-Ddassert=on")
 OPTIMIZED = ("-Dbuildtype=release", "-Dwerror=true")
 # -O1 -g1 halves the time to compile and adds a tenth to the time to run.
-QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Dc_args=-g1", "-Ddassert=on")
-SANITIZED = (*QUICK_TO_COMPILE, "-Db_sanitize=address,undefined")
+QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Ddassert=on")
+# The first report ends a test anyway, and code that need not go on after one compiles faster.
+SANITIZED = (*QUICK_TO_COMPILE, "-Dc_args=-g1 -fno-sanitize-recover=all",
+             "-Db_sanitize=address,undefined")
 
 GCC = Build("gcc", "gcc", CHECKED)
 ASAN = Build("asan", "gcc", SANITIZED, slowdown=4)
-TSAN = Build("tsan", "gcc", (*QUICK_TO_COMPILE, "-Dwerror=true", "-Db_sanitize=thread"),
+TSAN = Build("tsan", "gcc",
+             (*QUICK_TO_COMPILE, "-Dc_args=-g1", "-Dwerror=true", "-Db_sanitize=thread"),
              slowdown=10, needs_fixed_addresses=True)
 LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),
                   only=re.compile("^libfuzzer_"), needs_fixed_addresses=True)
@@ -59,10 +63,9 @@ RELEASE = Build("release", "gcc", OPTIMIZED)
 
 
 def introspect(path, what):
-    """The answer of `meson introspect`."""
-    done = subprocess.run(["meson", "introspect", "--" + what, path], stdout=subprocess.PIPE,
-                          check=True)
-    return json.loads(done.stdout)
+    """The answer of `meson introspect` about a build, without the second that meson takes."""
+    with open(os.path.join(path, "meson-info", f"intro-{what}.json"), encoding="utf-8") as f:
+        return json.load(f)
 
 
 def test_names(path, suite, only):
@@ -95,6 +98,8 @@ def targets(path, build):
 
 def optional_parts():
     """The feature options that leave code out. `knet` has no code to leave out."""
-    options = introspect(os.path.join(ROOT, "meson.build"), "buildoptions")
+    options = json.loads(subprocess.run(
+        ["meson", "introspect", "--buildoptions", os.path.join(ROOT, "meson.build")],
+        stdout=subprocess.PIPE, check=True).stdout)
     return sorted(o["name"] for o in options if o["section"] == "user"
                   and "disabled" in o.get("choices", ()) and o["name"] != "knet")

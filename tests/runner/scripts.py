@@ -50,8 +50,8 @@ OTHER_SCHEDULE = {
 # These start first, in this order, so that no long script runs by itself at the end.
 LONGEST = (
     "interop/test_corosync_merge.py",
-    "compat/test_upgrade.py",  # builds the oldest release
-    "compat/test_groups.py",  # builds the others
+    "compat/test_upgrade.py",  # builds the oldest release and the newest
+    "compat/test_groups.py",  # builds 0.3.0
     "interop/test_corosync_ring.py",
     "parity/test_daemons.py",
     "integration/hostile/test_hostile_client.py",

@@ -22,8 +22,10 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
-# Under AddressSanitizer these two take over a minute, so only --full runs them there.
-QUICK_UNDER_ASAN = re.compile("^(?!sim_(failover|scale)$)")
+# These are slow under AddressSanitizer, and other tests take their paths there: only with --full.
+QUICK_UNDER_ASAN = re.compile(
+    "^(?!(sim_(failover|scale|park)|model_(keys|votes)|membership_evs|cpg_sync|service_load|"
+    "ipc_killstep)$)")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
@@ -74,18 +76,19 @@ def run_tidy(session):
 
 
 def run_fuzz(session):
-    """Blind mutations of the corpora, then coverage-guided ones."""
+    """Blind mutations of the corpora. Coverage-guided ones need a build of their own, and minutes
+    to get beyond the corpora."""
     session.meson("fuzz", GCC, "fuzz")
-    session.meson("fuzz", LIBFUZZER, "libfuzzer")
+    if session.full:
+        session.meson("fuzz", LIBFUZZER, "libfuzzer")
 
 
 def run_asan(session):
     """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
     session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
-    # The suite fuzz already runs the same targets under both sanitizers, with libFuzzer.
-    for suite in ("unit", "model", *["fuzz"] * session.full, "sim", "integration"):
+    for suite in ("unit", "model", "fuzz", "sim", "integration"):
         session.meson("asan", ASAN, suite, only=None if session.full else QUICK_UNDER_ASAN,
-                      long=suite == "fuzz")
+                      long=suite == "fuzz", CORONET_TEST_QUICK="0" if session.full else "1")
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",
@@ -102,8 +105,11 @@ def run_asan(session):
 
 
 def run_tsan(session):
-    """Without --full no daemon runs, so only the threaded tests are compiled."""
-    build = TSAN if session.full else dataclasses.replace(TSAN, only=THREADED)
+    """Without --full no daemon runs, so only the threaded tests are compiled. None has a port of
+    DPDK, whose headers are slow to compile."""
+    build = dataclasses.replace(
+        TSAN, only=None if session.full else THREADED,
+        options=(*TSAN.options, "-Ddpdk=" + ("auto" if session.full else "disabled")))
     for suite in ("unit", "model", "integration"):
         session.meson("tsan", build, suite, only=THREADED)
     if session.full:
@@ -232,7 +238,8 @@ SUITES = {suite.name: suite for suite in (
     Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault"),
     Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
     Suite("spin", "slow", "Promela models of replicas and leases", ("spin",)),
-    Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),
+    Suite("fuzz", "slow", "the corpora with blind mutations; libFuzzer with --full", (), run_fuzz,
+          packages_full=("clang",)),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),
     Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,

@@ -39,10 +39,8 @@ sim_replica = executable('sim_replica', 'replica/sim_replica.c', 'replica/replic
   'replica/replica_model.c', 'seeds.c',
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
-# A sanitizer needs each path once, and makes a seed take several times as long.
-sanitized = get_option('b_sanitize') != 'none'
-seeds = sanitized ? ['--seeds', '40'] : []
-test('sim_replica', sim_replica, args: seeds, suite: 'sim', timeout: 3600)
+# Meson has malloc() fill what it returns, which would touch all the pools of each node.
+test('sim_replica', sim_replica, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 
 sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
@@ -58,7 +56,7 @@ sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/plays/membership.c', 'quorum/plays/patience.c', 'quorum/plays/rivals.c',
   'quorum/check_fencing.c', 'quorum/rates.c', 'quorum/soundness.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
-test('sim_quorum', sim_quorum, args: seeds, suite: 'sim', timeout: 3600)
+test('sim_quorum', sim_quorum, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 
 sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c', 'seeds.c',
   dependencies: dep_sim)
@@ -78,8 +76,7 @@ dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
 sim_store = executable('sim_store', 'disk_log/sim_store.c', 'disk_log/store_model.c',
   'disk_log/reuse_plays.c', 'mutants.c', 'seeds.c',
   dependencies: [dep_simfs, dep_sim_check])
-test('sim_store', sim_store, args: sanitized ? ['--seeds', '200'] : [],
-  env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
+test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
 mirror_wrap = []
 foreach name : ['clock_gettime', 'cn_fs_posix_close', 'cn_fs_posix_open', 'cn_mirror_keep',
@@ -90,7 +87,6 @@ endforeach
 test('sim_mirror', executable('sim_mirror', 'mirror/group.c', 'mirror/sim_mirror.c', 'mutants.c',
     'seeds.c', link_args: mirror_wrap,
     dependencies: [dep_simfs, dep_sim_check, dep_coronet_replica]),
-  args: sanitized ? ['--seeds', '64'] : [],
   env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
 
 dep_sim_sockets = declare_dependency(dependencies: dep_service,
@@ -109,7 +105,7 @@ foreach name, main : {'sim_durable': 'main.c', 'sim_service': 'main_service.c'}
         '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick',
         '-Wl,--wrap=cn_durable_decide_upgrade'],
       dependencies: sim_durable_deps),
-    args: seeds, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
+    env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 endforeach
 
 test('sim_groups', executable('sim_groups', 'scale/sim_groups.c',

@@ -13,6 +13,7 @@ change of the protocol may outdate a seed; that only costs time, and --record wr
 """
 
 import argparse
+import functools
 import os
 import re
 import shutil
@@ -492,11 +493,17 @@ def predicates(program, seed, *options):
     return found
 
 
+@functools.cache
+def is_sound(program, seed):
+    """Whether a run without a fault reports nothing. Many faults show at the same seed."""
+    return not predicates([program], seed)
+
+
 def shown_by(sound, path, name, seed):
     """A line about the seed if it shows the fault's predicate, and nothing without the fault."""
     predicate = MUTANTS[name]
     found = predicates(programs(path, predicate)[1], seed, "--mutant", name)
-    if predicate not in found or predicates(programs(sound, predicate)[1], seed):
+    if predicate not in found or not is_sound(programs(sound, predicate)[1][0], seed):
         return None
     also = " ".join(p for p in found if p != predicate)
     return f"{predicate:<3} seed {seed:>3}" + (f", also {also}" if also else "")

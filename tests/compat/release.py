@@ -31,6 +31,8 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
 NEWEST = list(RELEASES)[-1]
 # With the releases that only single parts of the long forms run.
 COMMITS = {**RELEASES, "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9"}
+# Only the long forms build this one, between two that the short forms run. These open its state.
+BUILT_ONLY_IF_FULL = "0.2.0"
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 # These take a quarter of a build. Only --full runs them in releases before the newest.
@@ -125,14 +127,19 @@ def since(first):
     return versions[versions.index(first):]
 
 
-def parts(args, newest=(), every=()):
-    """Runs parts [(name, function(args of beside()))]. Those of `every` run with each release.
-    Those of `newest` compare names that each release passes on to the next, so they need the older
-    releases only with --full."""
+def is_built(args, version):
+    """Whether this form of a script runs the programs of a release."""
+    return args.full or version != BUILT_ONLY_IF_FULL
+
+
+def parts(args, newest=(), every=(), more=()):
+    """Runs parts [(name, function(args of beside()))]. Those of `every` run with each release that
+    is built. Those of `newest` compare names that each release passes on to the next, so they need
+    the older releases only with --full. Those of `more` need no release, and get `args`."""
     vsrun.parts(args, [(f"{version}: {name}", lambda a, v=version, p=part: p(beside(a, v)))
-                       for version in reversed(RELEASES)
+                       for version in reversed(RELEASES) if is_built(args, version)
                        for name, part in [*(newest if version == NEWEST or args.full else ()),
-                                          *every]])
+                                          *every]] + list(more))
 
 
 def run(argv, **kw):

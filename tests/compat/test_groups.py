@@ -148,7 +148,7 @@ def main():
     # 0.1.0 has none of these.
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version in release.since("0.2.0")
+                       for version in release.since("0.2.0") if release.is_built(args, version)
                        for part in (calls, groups, embedded, replicas)
                        if part is calls or version == release.NEWEST or args.full])
 

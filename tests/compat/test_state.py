@@ -28,10 +28,10 @@ def opens(reader, folder):
             f"{expected['expected votes']} expected votes")
 
 
-def recorded(args):
+def recorded(args, version):
     if sys.byteorder != "little":
         raise vsrun.NotRun("the recorded state is little-endian")
-    return opens(args.new, stored_state.recorded(args.old.name))
+    return opens(args.new, stored_state.recorded(version))
 
 
 def handed_over(writer, reader):
@@ -55,8 +55,9 @@ def main():
     vsrun.need_corosync()
     release.parts(args, newest=[
         ("fresh state of the release", lambda a: handed_over(a.old, a.new)), ("no state", control)
-    ], every=[("recorded state of the release", recorded),
-              ("today's state in the release", lambda a: handed_over(a.new, a.old))])
+    ], every=[("today's state in the release", lambda a: handed_over(a.new, a.old))], more=[
+        (f"{version}: recorded state of the release", lambda a, v=version: recorded(a, v))
+        for version in release.RELEASES])
 
 
 if __name__ == "__main__":

@@ -63,9 +63,9 @@ class Ring:
                        f"\thugepages: yes\n{ports}}}\n")
 
     def counter(self, i, name):
-        """A counter of the node's statistics page."""
-        got = self.g.run([self.coronet, "stats", name], env=self.env(i))
-        return int(got.text.split()[-1])
+        """A counter of the node's statistics page. The command prints all that begin so."""
+        words = self.g.run([self.coronet, "stats", name], env=self.env(i)).text.split()
+        return int(words[words.index(name) + 1])
 
     def env(self, i):
         """Of the daemon and of its clients."""

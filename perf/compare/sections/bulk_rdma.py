@@ -71,7 +71,7 @@ def send_bw(host: guest.Guest) -> Figures:
     raise Void(f"ib_send_bw has failed: {server.text}")
 
 
-def one_ring(run: Run, ring: Ring, system: str) -> None:
+def one_ring(run: Run, ring: Ring, system: str, with_writes: bool) -> None:
     cases = [f"{case}, {CIPHERS[ring.cipher]}" for case in (WRITE, MESSAGE)]
     if not any(run.wants(case, system) for case in cases):
         return
@@ -79,7 +79,7 @@ def one_ring(run: Run, ring: Ring, system: str) -> None:
     try:
         ring.up()
         run.record(cases[1], system, partial(messages, run, ring))
-        if run.wants(cases[0], system):
+        if with_writes and run.wants(cases[0], system):
             writers = [ring.writer(node) for node in NODES]
             rdma_streams.write(writers[0], 4, window=1)  # node 1 becomes the sequencer
             run.record(cases[0], system,
@@ -100,13 +100,14 @@ def measure(run: Run) -> None:
                 run.record(f"{MESSAGE}, {CIPHERS[CLEAR]}", PERFTEST, partial(send_bw, host))
                 for cipher in CIPHERS:
                     for system, build in run.builds().items():
+                        # The writes take most of the time, and their counts hardly vary.
                         one_ring(run, Ring(host, build, f"{system}-{cipher}-{turn}", cipher),
-                                 system)
+                                 system, with_writes=turn == 0)
     except kernel.Unavailable as reason:
         raise Skipped(f"there is no guest: {reason}") from None
     run.note("Tokens and heartbeats go by the clock, so a slow guest has more for each write.")
 
 
-SECTION = Section("bulk-rdma", "long writes and messages over soft RoCE in QEMU", measure, 300,
+SECTION = Section("bulk-rdma", "long writes and messages over soft RoCE in QEMU", measure, 500,
                   {PERFTEST: "`ib_send_bw`", BASELINE: "baseline", CORONET: "Coronet"},
                   (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)

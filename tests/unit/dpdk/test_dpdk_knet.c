@@ -275,7 +275,7 @@ static uint64_t copies_of_burst(uint32_t n)
 {
 	struct cn_frame f = {.data = message, .len = x->caps.mcast_max, .total = x->caps.mcast_max};
 	uint64_t before = x->t->port[0].stats.tx_copied;
-	struct cn_tx tx[100];
+	struct cn_tx tx[100] = {0};
 
 	for (uint32_t i = 0; i < n; i++) {
 		tx[i] = (struct cn_tx){.frame = &f, .to = CN_TO_ALL};

@@ -93,7 +93,8 @@ static const char *local_address(const struct links *l, unsigned link)
 		const struct corosync_knet_link_status_v1 *s = &l->status[i].link_status[link];
 
 		if (s->enabled && is_local(l, i)) {
-			own = s->src_ipaddr;
+			/* knet's loopback is link 0, also where no such link is configured. */
+			own = s->src_ipaddr[0] != '\0' ? s->src_ipaddr : NULL;
 		} else if (s->enabled && s->dst_ipaddr[0] != '\0') {
 			return s->src_ipaddr;
 		}

@@ -3,12 +3,17 @@
 """The procedures of docs/operations.md for nodes and links, as written, on a cluster that counts
 votes. None costs quorum, and afterwards `coronet diagnose` finds nothing."""
 
+import os
+import re
+
 import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect_equal
 from clusterconf import Knet
 from findings import VOTEQUORUM, finds, finds_only, over_each_transport, status
+
+CFGTOOL = "apps/corosync-tools/corosync-cfgtool"
 
 
 def write_files(run, transport, nodes, links, **totem):
@@ -51,6 +56,10 @@ def links(args):
             write_files(run, transport, nodes, step)
             reload(run)
             settles(run, nodes, step)
+            listed = run.cluster.run(1, [os.path.join(args.build, CFGTOOL), "-s"],
+                                     env=run.kind.load_env()).stdout
+            expect_equal("the links that corosync-cfgtool lists",
+                         set(map(int, re.findall(r"^LINK ID (\d)", listed, re.M))), set(step))
         write_files(run, transport, nodes, step,
                     interface=[{"linknumber": 7, "knet_link_priority": 9}])
         reload(run)

@@ -118,22 +118,14 @@ static void synced(struct cn_control *c, const struct cn_limits *agreed)
 	c->status_at = c->now;
 }
 
-static void op_suspension(void *env, enum cn_suspension why)
+static void op_suspension(void *env, bool suspended)
 {
 	struct cn_control *c = env;
-	const struct cn_quorum *q = cn_loader_quorum(c->planes.loader);
-	bool suspended = why != CN_SUSPENSION_NONE;
 
-	if (suspended == q->suspended) {
-		return;
+	if (suspended != cn_loader_quorum(c->planes.loader)->suspended) {
+		cn_loader_suspend_quorum(c->planes.loader, suspended);
+		renew_status(c, 0);
 	}
-	if (why == CN_SUSPENSION_LEASES) {
-		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"Quorum is suspended: too few members have answered within totem.token. "
-			"It returns when they answer. Check the network.");
-	}
-	cn_loader_suspend_quorum(c->planes.loader, suspended);
-	renew_status(c, 0);
 }
 
 static void op_event(void *env, const struct cn_channel_item *it)

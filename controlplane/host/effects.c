@@ -344,7 +344,7 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		break;
 	case CN_EVT_PROPOSAL:
 		if (h->ops->suspension != NULL) {
-			h->ops->suspension(h->env, it->proposal->suspension);
+			h->ops->suspension(h->env, it->proposal->suspended);
 		}
 		step(h, &(struct cn_memb_event){.kind = CN_EV_PROPOSAL, .proposal = it->proposal},
 			now);

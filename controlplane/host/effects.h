@@ -37,7 +37,7 @@ struct cn_effects_ops {
 	 */
 	void (*no_memory)(void *env, size_t bytes);
 	/** With each proposal: whether clients are to be told "no quorum". NULL: ignored. */
-	void (*suspension)(void *env, enum cn_suspension why);
+	void (*suspension)(void *env, bool suspended);
 };
 
 struct cn_effects_conf {

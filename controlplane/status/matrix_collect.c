@@ -157,14 +157,12 @@ static bool outranks(const struct cn_snapshot *snap, uint32_t idx)
 
 static uint32_t quorum_flags(const struct cn_snapshot *snap, uint32_t idx)
 {
+	const struct cn_snapshot_node *node = &snap->node[idx];
+
 	if (idx != snap->me) {
-		return snap->node[idx].rival && snap->node[idx].fresh ? CN_STATUS_PEER_RIVAL : 0;
+		return node->rival && node->fresh ? CN_STATUS_PEER_RIVAL : 0;
 	}
-	if (!snap->node[idx].head.reports_quorum || snap->suspension == CN_SUSPENSION_NONE) {
-		return 0;
-	}
-	return snap->suspension == CN_SUSPENSION_RIVAL ? CN_STATUS_PEER_YIELDS
-						       : CN_STATUS_PEER_UNLEASED;
+	return node->head.reports_quorum && node->head.suspended ? CN_STATUS_PEER_YIELDS : 0;
 }
 
 /** No digest covers the patience, which also depends on the daemon's name. */

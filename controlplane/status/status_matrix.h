@@ -37,7 +37,6 @@ struct cn_status_peer {
 
 enum cn_status_peer_flag {
 	CN_STATUS_PEER_RIVAL = 0x1,         /**< it reports quorum in another ring than ours */
-	CN_STATUS_PEER_UNLEASED = 0x2,      /**< local node: its quorum is suspended for leases */
 	CN_STATUS_PEER_YIELDS = 0x4,        /**< local node: its quorum is suspended for a rival */
 	CN_STATUS_PEER_OTHER_PATIENCE = 0x8 /**< its totem.patience lastingly differs */
 };

@@ -46,8 +46,8 @@ struct cn_delivery_ops {
 	void (*command)(void *env, const struct cn_channel_item *it);
 	/** The counters are being published: publish those of the modules. NULL: there are none. */
 	void (*publish)(void *env);
-	/** cn_detector_awaits_merge() has changed; it is false at first. May be NULL. */
-	void (*awaits_merge)(void *env, bool awaits);
+	/** cn_detector_merge_prospect() has changed; none is awaited at first. May be NULL. */
+	void (*awaits_merge)(void *env, bool awaits, bool is_late);
 };
 
 /** Gives the messages of clients and of the control plane. @role data */

@@ -63,7 +63,7 @@ struct cn_core {
 	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< scratch for a commit token or heartbeat */
 	struct cn_commit commit;                  /**< what the last one that we sent says */
 	bool proposal_lent;                       /**< the control plane reads `proposal` */
-	bool awaits_merge;                        /**< as the delivery was last told */
+	enum cn_merge_prospect merge;             /**< as the delivery was last told */
 	uint64_t n_heartbeats;                    /**< at the last cn_detect_heartbeats() */
 	struct cn_proposal proposal;
 };

@@ -199,16 +199,17 @@ void cn_detect_publish(struct cn_core *c)
 	}
 }
 
-/** @return true if the wait has begun or ended; joins that waited then need a step */
+/** @return true if the wait has changed; joins that waited then need a step */
 static bool pass_merge_wait(struct cn_core *c)
 {
-	bool awaits = cn_detector_awaits_merge(c->detector);
+	enum cn_merge_prospect merge = cn_detector_merge_prospect(c->detector);
 
-	if (awaits == c->awaits_merge || c->conf.delivery->awaits_merge == NULL) {
+	if (merge == c->merge || c->conf.delivery->awaits_merge == NULL) {
 		return false;
 	}
-	c->awaits_merge = awaits;
-	c->conf.delivery->awaits_merge(c->conf.delivery_env, awaits);
+	c->merge = merge;
+	c->conf.delivery->awaits_merge(
+		c->conf.delivery_env, merge != CN_MERGE_UNEXPECTED, merge == CN_MERGE_LATER);
 	return true;
 }
 

@@ -177,8 +177,18 @@ static enum cn_cs try_join(
 	return CN_CS_OK;
 }
 
+/** The names of dlm_controld's groups begin so. */
+#define DLM_PREFIX "dlm:"
+
+static bool is_of_dlm(const struct cn_ipc_cpg_name *group)
+{
+	return group->len >= strlen(DLM_PREFIX) &&
+	       memcmp(group->value, DLM_PREFIX, strlen(DLM_PREFIX)) == 0;
+}
+
 /** A program of libcpg, such as dlm_controld, may be unable to merge a group that it has joined
- * alone. Its join waits for a merge that is about to come, and for that ring's synchronisation. */
+ * alone. Its join waits for a merge that is about to come, and for that ring's synchronisation.
+ * Only dlm's waits out a long hold-down: it has no timeout, and would hang on all nodes. */
 static bool defers_join(
 	const struct cn_cpg *e, const struct cn_cpg_client *c, const struct cn_req_cpg_join *r)
 {
@@ -186,7 +196,8 @@ static bool defers_join(
 		(r->flags & CN_REQ_CPG_JOIN_NATIVE) != 0) {
 		return false;
 	}
-	return e->order->awaits_merge || (c->join_deferred && e->syncing);
+	return (e->order->awaits_merge && (!e->order->merge_is_late || is_of_dlm(&r->group))) ||
+	       (c->join_deferred && e->syncing);
 }
 
 static enum cn_take request_join(

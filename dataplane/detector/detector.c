@@ -127,15 +127,18 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
 
 	cn_assert(conf->me == d->conf.me && conf->incarnation == d->conf.incarnation);
-	cn_assert(conf->interval_ns != 0 && conf->lease_ns > conf->interval_ns);
-	cn_assert(conf->patience_ns == 0 || conf->patience_ns >= conf->lease_ns);
+	cn_assert(conf->interval_ns != 0 && conf->short_patience_ns > conf->interval_ns);
+	cn_assert(conf->patience_ns == 0 || conf->patience_ns >= conf->short_patience_ns);
 	/* Other nodes may still send at the old interval. */
-	for (uint32_t i = 0; i < d->n && conf->lease_ns < d->conf.lease_ns; i++) {
+	for (uint32_t i = 0; i < d->n && conf->short_patience_ns < d->conf.short_patience_ns; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
-		node->unicast_at += node->unicast_at != 0 ? d->conf.lease_ns - conf->lease_ns : 0;
-		node->multicast_at +=
-			node->multicast_at != 0 ? d->conf.lease_ns - conf->lease_ns : 0;
+		node->unicast_at += node->unicast_at != 0
+					    ? d->conf.short_patience_ns - conf->short_patience_ns
+					    : 0;
+		node->multicast_at += node->multicast_at != 0
+					      ? d->conf.short_patience_ns - conf->short_patience_ns
+					      : 0;
 	}
 	d->conf = *conf;
 	head->votes = d->rule.needed != 0 ? d->rule.own_votes : conf->votes;
@@ -288,23 +291,6 @@ static void choose_again(struct cn_detector *d, cn_ns now)
 	d->work = CN_WORK_NONE;
 }
 
-static void judge_suspension(struct cn_detector *d, cn_ns now)
-{
-	struct cn_heartbeat_head *head = &d->node[d->me].head;
-	enum cn_suspension was = d->suspension;
-
-	if (cn_rival_judge(d, now)) {
-		d->suspension = CN_SUSPENSION_RIVAL;
-	} else {
-		d->suspension = d->lapse.state == CN_LAPSE_SUSPENDED ? CN_SUSPENSION_LEASES
-								     : CN_SUSPENSION_NONE;
-	}
-	head->suspended = d->suspension != CN_SUSPENSION_NONE;
-	d->row_unsent |= head->reports_quorum && d->suspension != was;
-	d->proposal_untaken |= d->suspension != was;
-	d->stats.suspended += head->reports_quorum && head->suspended && was == CN_SUSPENSION_NONE;
-}
-
 static void refresh(struct cn_detector *d, cn_ns now)
 {
 	bool proposal_untaken = d->proposal_untaken;
@@ -320,7 +306,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	choose_again(d, now);
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
-	judge_suspension(d, now);
+	cn_rival_judge(d, now);
 	cn_merge_wait_judge(d, now);
 	cn_arrivals_judge(d, now);
 	cn_regroup_judge(d, now);

@@ -39,12 +39,12 @@ struct cn_detector_conf {
 	uint32_t me;
 	uint64_t incarnation; /**< differs at each start of the daemon; 0: there is no detector */
 	cn_ns interval_ns;    /**< between two heartbeats */
-	cn_ns lease_ns;       /**< a heartbeat backs our quorum for so long */
-	cn_ns patience_ns;    /**< a silent member is kept for so long; 0: lease_ns, unannounced */
-	cn_ns token_ns;       /**< a longer pause ends our ring; the unit of the hold-down */
-	bool multicast;       /**< the ring needs multicast, so a node must be heard that way too */
-	bool counts_votes;    /**< a ring keeps outsiders away only while it has quorum */
-	uint32_t votes;       /**< of this node; 1 if nobody counts them */
+	cn_ns patience_ns;    /**< a silent member is kept so long; 0: the next, unannounced */
+	cn_ns short_patience_ns; /**< the same beside a node that announces no patience */
+	cn_ns token_ns;          /**< a longer pause ends our ring; the unit of the hold-down */
+	bool multicast;    /**< the ring needs multicast, so a node must be heard that way too */
+	bool counts_votes; /**< a ring keeps outsiders away only while it has quorum */
+	uint32_t votes;    /**< of this node; 1 if nobody counts them */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
 };
@@ -63,7 +63,7 @@ typedef void (*cn_detector_send_fn)(
 	X(drop_stale, "of those, heartbeats of an ended daemon, or compact for another node list") \
 	X(lossy, "times the path from a node began to lose half of its heartbeats")                \
 	X(withdrawn, "times this node gave its quorum up because too few nodes confirmed it")      \
-	X(suspended, "times this node reported no quorum while it kept its members")               \
+	X(suspended, "times this node reported no quorum because another ring had it")             \
 	X(control_hung, "times this node left the ring because its control thread hung")           \
 	X(choices, "times the ring was chosen again")                                              \
 	X(silent, "times a node was no longer heard")                                              \
@@ -134,14 +134,16 @@ void cn_detector_on_failed_list(
 /** Says whether the ring has quorum, and which others would. rule: copied @role owner */
 void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
 
-/**
- * dlm cannot merge a group that a node has joined while it was apart from the others.
- *
- * @return true if our ring is about to merge with another: this node has just started, or peers
- *         hold it down. For a limited time
- * @role owner
- */
-bool cn_detector_awaits_merge(const struct cn_detector *d);
+/** Whether our ring is about to merge with another. */
+enum cn_merge_prospect {
+	CN_MERGE_UNEXPECTED,
+	CN_MERGE_SOON, /**< this node has just started, or peers have just held it down */
+	CN_MERGE_LATER /**< the hold-down lasts; for a limited time */
+};
+
+/** dlm cannot merge a group that a node has joined apart from the others. @return what its joins
+ * may wait for. @role owner */
+enum cn_merge_prospect cn_detector_merge_prospect(const struct cn_detector *d);
 
 /** @return how long an idle token may stay here, since a member's token timeout may be shorter
  * than ours; CN_NEVER if all have the same settings. O(n). @role owner */

@@ -86,8 +86,6 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
-	enum cn_suspension suspension;
-	struct cn_lapse lapse;
 	struct cn_merge_wait merge_wait;
 	bool lacks_proposed;   /**< the ring was installed without a node of the proposal */
 	bool resigned;         /**< no lease is renewed until the next ring */
@@ -122,6 +120,7 @@ struct cn_detector {
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
 	cn_ns withdrawn_at;            /**< when CN_STANDING_WITHDRAWN was due */
+	cn_ns claimed_at;              /**< since when our clients are told that we have quorum */
 	cn_ns minority_at;             /**< since when our choice would cost our quorum */
 	cn_ns awake_at;                /**< the owner last ran */
 	cn_ns resumed_at;              /**< its last pause ended */

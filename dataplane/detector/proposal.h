@@ -6,10 +6,10 @@
 #ifndef CN_PROPOSAL_H
 #define CN_PROPOSAL_H
 
-#include "dataplane/detector/quorum_rule.h"
 #include "rings/base/limits.h"
 #include "rings/base/time.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /** The lists are ascending, and include this node. */
@@ -17,7 +17,7 @@ struct cn_proposal {
 	cn_ns silence_ns;   /**< a chosen node may take so long to propose the same */
 	cn_ns stay_ns;      /**< cn_detector_stay(), for the recovery */
 	uint32_t n_awaited; /**< leases that have held a proposal up since the last ring */
-	enum cn_suspension suspension; /**< not for membership: what clients are to be told */
+	bool suspended;     /**< not for membership: this node yields; see choice/rival.h */
 	uint32_t n_chosen;
 	uint32_t n_watched;
 	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the quorum provider tells the failure detector. With it the detector foresees which sets of
- * nodes would have quorum. The provider decides which ring has it; the detector can suspend it.
+ * nodes would have quorum. The provider decides which ring has it; that may yet yield to a rival.
  */
 #ifndef CN_QUORUM_RULE_H
 #define CN_QUORUM_RULE_H
@@ -20,13 +20,6 @@ struct cn_quorum_rule {
 	bool may_split;        /**< an option can give quorum to two rings that share no node */
 	bool contested;        /**< the nodes outside the ring could have quorum */
 	bool quorate;
-};
-
-/** Why a node reports no quorum to its clients, although the provider may count one. */
-enum cn_suspension {
-	CN_SUSPENSION_NONE,
-	CN_SUSPENSION_LEASES, /**< too few members have answered lately; see choice/lease.h */
-	CN_SUSPENSION_RIVAL   /**< another ring has quorum; see choice/rival.h */
 };
 
 #endif

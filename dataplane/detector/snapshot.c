@@ -37,9 +37,10 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 		.state = idx == d->me ? CN_NODE_HEARD : state_of(node),
 		.end = node->end,
 		.fresh = idx == d->me ||
-			 (heard_at != 0 &&
-				 now < heard_at + cn_ns_min(d->silence_ns, d->conf.lease_ns) / 2),
-		.rival = node->rival >= CN_RIVAL_LASTING,
+			 (heard_at != 0 && now < heard_at + cn_ns_min(d->silence_ns,
+								    d->conf.short_patience_ns) /
+								    2),
+		.rival = cn_rival_is_second_quorum(d, idx),
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 
@@ -60,7 +61,6 @@ void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot
 	ret->interval_ns = d->conf.interval_ns;
 	ret->silence_ns = d->silence_ns;
 	ret->paused_at = d->paused_at;
-	ret->suspension = d->suspension;
 	ret->n = d->n;
 	ret->me = d->me;
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -68,7 +68,7 @@ void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot
 
 		ret->node[i] = describe(d, i, now);
 		memcpy(row, d->node[i].row, d->n * sizeof row[0]);
-		for (uint32_t k = 0; k < d->n && cn_detector_overtime(d) != 0; k++) {
+		for (uint32_t k = 0; k < d->n && cn_detector_ring_is_patient(d); k++) {
 			if (is_only_indirect(&row[k])) { /* the operator must see it as broken */
 				row[k] = (struct cn_path){0};
 			}

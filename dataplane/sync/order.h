@@ -25,7 +25,8 @@ struct cn_order {
 	bool quorate;   /**< as last settled; false from TRANSITIONAL until it is settled again */
 	bool contested; /**< quorate, but the nodes outside the ring could have quorum too */
 	bool safe;      /**< all members deliver SAFE; false likewise */
-	bool awaits_merge; /**< the ring is about to merge with another; not ordered */
+	bool awaits_merge;  /**< the ring is about to merge with another; not ordered */
+	bool merge_is_late; /**< that has been so for seconds */
 };
 
 /** Member `order` of the cpg engine's table. */

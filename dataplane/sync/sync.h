@@ -155,7 +155,7 @@ void cn_sync_limits(struct cn_sync *s, const struct cn_limits *limits, uint32_t 
 void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate, bool contested);
 
 /** Says whether the ring is about to merge with another, for the cpg engine. @role data */
-void cn_sync_awaits_merge(struct cn_sync *s, bool awaits);
+void cn_sync_awaits_merge(struct cn_sync *s, bool awaits, bool is_late);
 
 /** @return true from TRANSITIONAL to the last barrier. @role data */
 bool cn_sync_running(const struct cn_sync *s);

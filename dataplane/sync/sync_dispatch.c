@@ -40,9 +40,10 @@ void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate, bool conte
 	cn_sync_order_settle(&s->order, ticket, quorate, contested);
 }
 
-void cn_sync_awaits_merge(struct cn_sync *s, bool awaits)
+void cn_sync_awaits_merge(struct cn_sync *s, bool awaits, bool is_late)
 {
 	s->order.now.awaits_merge = awaits;
+	s->order.now.merge_is_late = is_late;
 }
 
 static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)

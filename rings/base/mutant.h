@@ -73,12 +73,14 @@
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \
 	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
 	X(paused_leases_kept, "an outvoted node counts the leases from before its pause") \
-	X(impatient, "a silent member is dropped when its lease ends") \
+	X(impatient, "a silent member is dropped after the short patience") \
 	X(patient_alone, "a node waits for a silent member that the others have given up") \
 	X(outages_add_up, "outages within the patience count as loss") \
-	X(never_suspends, "a patient node reports quorum without its leases") \
-	X(stranger_restores, "a restarted daemon's lease restores a suspended quorum") \
-	X(suspended_withdraws, "a suspended minority falls apart before its ring has formed") \
+	X(short_outages_add_up, "outages within totem.token count as loss") \
+	X(long_lease_kept, "a lease stays long beside a new member with the short patience") \
+	X(proposal_shortens_grant, "a grant ends early for a node that its holder has not met") \
+	X(first_quorum_is_second, "a node without quorum reports a split brain") \
+	X(all_joins_wait, "every program waits out a long hold-down") \
 	X(contender_held, "nodes that could have a quorum of their own are held down") \
 	X(incumbent_ignored, "a ring begins to report quorum beside one that does") \
 	X(never_yields, "two rings that hear each other both keep quorum") \

@@ -74,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct cn_detector_conf conf = {.me = 1,
 		.incarnation = 1,
 		.interval_ns = CN_MS(20),
-		.lease_ns = CN_MS(200),
+		.short_patience_ns = CN_MS(200),
 		.token_ns = CN_MS(200),
 		.votes = 1};
 	/* Mapped, since a sanitizer's calloc() would touch all of it. */

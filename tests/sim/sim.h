@@ -84,7 +84,7 @@ struct cn_sim_options {
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;    /**< 0: nobody announces the parked token */
 	cn_ns silence;  /**< of the failure detector; 0: no node has one */
-	cn_ns patience; /**< at least `silence`, which is then the lease; 0: as in release 0.4.0 */
+	cn_ns patience; /**< at least `silence`, which is the short one; 0: as in release 0.4.0 */
 	uint64_t impatient;   /**< by index: nodes whose patience is `silence` */
 	uint64_t release_040; /**< by index: nodes that announce no patience, and know no rivals */
 	cn_ns interval;       /**< between heartbeats; 0: a tenth of `silence` */

@@ -14,7 +14,7 @@
  *   RESTARTS  the grantor's daemon restarts before it installs the quorum
  *   SLOW      a round trip takes up to half an interval more
  *   OUTSIDER  the grantor is no member of the old ring, or has given way
- *   PATIENT   the holder suspends its quorum instead of giving it up, and may resume it
+ *   MIXED     a node with a shorter patience may be proposed, or join the ring of the two
  *
  * The one assertion: the holder reports quorum only within BOUND of running time since the grantor's.
  */
@@ -22,6 +22,7 @@
 #define GRACE    1
 #define INTERVAL (2 * GRACE)
 #define TIMEOUT  6
+#define SHORTER  4
 
 #define SHORT_BOUND  (INTERVAL + GRACE)
 #define LONG_BOUND   (TIMEOUT + SHORT_BOUND)
@@ -32,14 +33,14 @@
 #define WITHDRAWAL       2
 #define FRESHNESS        3
 #define RUNNING_TIME     4
-#define SUSPENSION       5
+#define SHORTENING       5
 #define WAIVER           6
 #define CROSSING         7
 #define OLD_MEMBERS      8
 #define OUTVOTING        9
 #define CLAIM            10
 #define LOST_CLAIM       11
-#define RESUMPTION       12
+#define MEMBERS_ONLY     12
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -57,6 +58,7 @@ mtype g_stance = CHOOSES, g_knows = CHOOSES; /* its own, and the holder's last t
 mtype ring = SHARED;
 byte unheard, granted = TIMEOUT; /* ticks since that arrival, and until the grant ends */
 bool was_alone;
+bool g_proposes_short, has_short_member;
 
 /* The grantor's heartbeat that is under way. */
 mtype m_stance; /* 0: there is none */
@@ -66,8 +68,7 @@ bool m_agreed, m_renews, m_late, m_queued;
 mtype h_stance = CHOOSES;
 bool h_counted = true; /* the grantor's last heartbeat counted on the holder */
 byte held = TIMEOUT - 1, unsent, unbacked;
-bool waived, waiver_fresh, waiver_seen, paused, suspended;
-bool restarted; /* the grantor's daemon is another than that of the holder's ring */
+bool waived, waiver_fresh, waiver_seen, paused;
 
 /* The observer. */
 byte overlap;
@@ -83,6 +84,8 @@ bool excepted; /* one of the cases in which docs/reference/fencing.md promises o
 #define WANTS(stance)  (stance != DROPS)
 #define RETURNS        RULE(WAIVER)
 #endif
+#define LEASE          (has_short_member && RULE(SHORTENING) -> SHORTER : TIMEOUT)
+#define GRANT          (has_short_member || (g_proposes_short && !RULE(MEMBERS_ONLY)) -> SHORTER : TIMEOUT)
 #define IS_BOUND       (COUNTS(g_knows) && granted > 0)
 #define HAS_LEFT       (ring == FORMING || ring == QUORUM)
 #define IS_BACKED      (WANTS(h_stance) && h_counted && !waived && held > 0)
@@ -90,7 +93,7 @@ bool excepted; /* one of the cases in which docs/reference/fencing.md promises o
 /* cn_lease_permits() */
 inline update_grant()
 {
-	granted = (COUNTS(g_stance) -> TIMEOUT - unheard : granted);
+	granted = (COUNTS(g_stance) -> GRANT - MIN(unheard, GRANT) : granted);
 	excepted = excepted || (HAS_LEFT && IS_BOUND && RULE(WAITING))
 }
 
@@ -137,7 +140,7 @@ inline holder_receives()
 #else
 		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
 #endif
-		held = TIMEOUT - 1
+		held = LEASE - 1
 	:: else
 	fi;
 	holder_takes(h_stance);
@@ -151,27 +154,14 @@ inline holder_resumes()
 	paused = false
 }
 
-/* judge_lapse() */
-inline holder_judges()
-{
-#ifdef PATIENT
-	if
-	:: IS_BACKED && (!restarted || !RULE(RESUMPTION)) -> suspended = false
-	:: !IS_BACKED && unbacked >= GRACE && RULE(SUSPENSION) -> suspended = true
-	:: else
-	fi;
-#endif
-	unbacked = (IS_BACKED -> 0 : MIN(unbacked + 1, GRACE))
-}
-
 /* Until the grantor has its quorum, other nodes may back the holder. */
 inline tick(pauses)
 {
 	if
 	:: outvoted && !paused ->
-		holder_judges();
+		unbacked = (IS_BACKED -> 0 : MIN(unbacked + 1, GRACE));
 		overlap = MIN(overlap + 1, LONG_BOUND + 1);
-		assert(overlap <= BOUND || suspended)
+		assert(overlap <= BOUND)
 	:: else
 	fi;
 	held = (paused -> held : LESS(held));
@@ -184,12 +174,8 @@ inline tick(pauses)
 	waiver_fresh = false
 }
 
-/* A holder that runs sends once an interval, and unless patient withdraws after the grace period. */
-#ifdef PATIENT
-#define MAY_PASS (paused || unsent < INTERVAL)
-#else
+/* A holder that runs sends once an interval, and withdraws after the grace period. */
 #define MAY_PASS (paused || (unsent < INTERVAL && (unbacked < GRACE || !RULE(WITHDRAWAL))))
-#endif
 
 active proctype pair()
 {
@@ -224,11 +210,20 @@ end:	do
 #endif
 #ifdef RESTARTS
 	:: d_step {
-		!outvoted || suspended ->
-		restarted = true;
+		!outvoted ->
 		ring = MINORITY; granted = 0; unheard = TIMEOUT;
 		g_stance = DROPS; g_knows = DROPS;
 		excepted = true
+	   }
+#endif
+#ifdef MIXED
+	:: d_step { !g_proposes_short -> g_proposes_short = true; update_grant() }
+	:: d_step { /* both have agreed on that ring, so each has just heard the other */
+		ring == SHARED && !has_short_member && !paused && unheard == 0 && m_stance == 0 &&
+		g_stance == CHOOSES && g_knows == CHOOSES && h_stance == CHOOSES ->
+		has_short_member = true;
+		held = MIN(held, LEASE - 1); /* cn_lease_expire() */
+		update_grant()
 	   }
 #endif
 #ifdef SLOW

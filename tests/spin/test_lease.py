@@ -15,13 +15,13 @@ FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 # Each rule, and the faults under which its absence shows.
 RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "RUNNING_TIME": "PAUSES",
-         "SUSPENSION": "PATIENT", "RESUMPTION": "PATIENT RESTARTS",
+         "SHORTENING": "MIXED", "MEMBERS_ONLY": "MIXED",
          "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
          "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
-CASES = [*(("lease", f"{grantor} RESTARTS SLOW PAUSES {holder}", None)
-           for grantor in ("ALONE", "OUTSIDER") for holder in ("", "PATIENT")),
+CASES = [*(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)
+           for grantor in ("ALONE", "OUTSIDER")),
          *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]

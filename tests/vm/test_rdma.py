@@ -373,26 +373,23 @@ class WithVotes(Ring):
 
 
 def outage(g, build):
-    """Node 3 is cut off until it has suspended its quorum, and stays a member."""
-    def says(node, text, times):
-        deadline = time.monotonic() + PATIENCE
-        while r.daemons[node].text.count(text) < times:
-            if time.monotonic() > deadline:
-                raise Failed(f"node {node} does not say '{text}':\n{r.story(node)}")
-            time.sleep(0.1)
-
+    """Node 3 is cut off for longer than totem.token, and keeps its place and its quorum."""
     r = WithVotes(g, build, "multicast", "block", "outage", patience="corosync", token=6000)
     for i in NODES:
         r.start(i)
     r.form()
-    says(3, "This partition has quorum", 1)
+    deadline = time.monotonic() + PATIENCE
+    while "This partition has quorum" not in r.daemons[3].text:
+        if time.monotonic() > deadline:
+            raise Failed(f"node 3 gets no quorum:\n{r.story(3)}")
+        time.sleep(0.1)
     g.run(["ip", "link", "set", "b2", "down"])
-    says(3, "Quorum is suspended", 1)
+    time.sleep(7)
     g.run(["ip", "link", "set", "b2", "up"])
-    says(3, "This partition has quorum", 2)
     r.form()
-    if any("Members left" in r.daemons[i].text for i in NODES):
-        raise Failed("a member was dropped:\n" + "".join(r.story(i) for i in NODES))
+    if (any("Members left" in r.daemons[i].text for i in NODES)
+            or r.daemons[3].text.count("This partition has quorum") != 1):
+        raise Failed("a member or the quorum was lost:\n" + "".join(r.story(i) for i in NODES))
     r.stop()
     ended_well(r)
 

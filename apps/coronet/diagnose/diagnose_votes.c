@@ -30,11 +30,7 @@ static void diagnose_quorum(const struct cn_status *s, struct cn_findings *f)
 {
 	uint32_t rival = cn_status_find_peer(s, CN_STATUS_PEER_RIVAL);
 
-	if (cn_status_find_peer(s, CN_STATUS_PEER_UNLEASED) != 0) {
-		cn_findings_add(f, "quorum",
-			"Quorum is suspended: too few members have answered within totem.token. "
-			"It returns when they answer. Check the network.");
-	} else if (s->quorum == CN_STATUS_QUORUM_NO) {
+	if (s->quorum == CN_STATUS_QUORUM_NO) {
 		cn_findings_add(f, "quorum",
 			"This partition has no quorum. Start or reconnect the missing nodes.");
 	}

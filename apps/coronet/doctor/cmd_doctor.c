@@ -97,7 +97,8 @@ static int examine(const struct cn_conf *c)
 	struct cn_doctor_patient p = {.root = "",
 		.sched_rr = c->system.sched_rr,
 		.exclusive = c->totem.poll_core_exclusive,
-		.token_ms = c->detector.lease_ms != 0 ? c->detector.lease_ms : c->totem.silence_ms,
+		.token_ms = c->detector.token_ms != 0 ? c->detector.short_patience_ms
+						      : c->totem.silence_ms,
 		.n_nodes = (uint32_t)c->n_nodes};
 	char names[CN_DOCTOR_CORES][40];
 

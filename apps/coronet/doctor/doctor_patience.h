@@ -11,7 +11,7 @@
 struct cn_conf;
 
 /**
- * Prints advice if the file's leases are shorter than its patience. Neither choice is a fault.
+ * Prints the patience if it is Corosync's, which no key of the file spells out.
  *
  * @param c loaded as under Corosync's name
  * @role any

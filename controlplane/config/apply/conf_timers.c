@@ -137,7 +137,8 @@ static void detector(struct cn_conf_job *j, uint32_t written_ms)
 		base_ms = t->token_ms;
 	}
 	d->token_ms = CN_MIN(base_ms, t->silence_ms);
-	d->lease_ms = clamp((uint64_t)d->token_ms + t->consensus_ms); /* 0 unless written */
+	d->short_patience_ms =
+		clamp((uint64_t)d->token_ms + t->consensus_ms); /* 0 unless written */
 	base_ms = CN_MIN(d->token_ms, CN_MAX(written_ms, token_min_ms(j)));
 	d->interval_us = CN_MIN(base_ms, PACE_MAX_MS) * 1000 / HEARTBEATS_PER_TOKEN;
 }
@@ -157,11 +158,11 @@ static void patience(struct cn_conf_job *j, uint32_t written_ms)
 	bool by_name = d->patience == CN_CONF_PATIENCE_AUTO && j->e->is_corosync &&
 		       written_ms >= PATIENCE_TOKEN_MIN_MS;
 
-	d->patience_ms = d->lease_ms;
+	d->patience_ms = d->short_patience_ms;
 	if (by_name || d->patience == CN_CONF_PATIENCE_COROSYNC) {
 		/* A silence counts from the last heartbeat, up to an interval before the fault. */
-		d->patience_ms =
-			clamp(CN_MAX(corosync_ms, (uint64_t)d->lease_ms) + d->interval_us / 1000);
+		d->patience_ms = clamp(CN_MAX(corosync_ms, (uint64_t)d->short_patience_ms) +
+				       d->interval_us / 1000);
 	}
 }
 

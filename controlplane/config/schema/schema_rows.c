@@ -114,21 +114,21 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"consensus find a failure, as in Corosync."},
 	{"totem.patience", WORD("auto|short|corosync"), RUNTIME, .deflt = "auto",
 		CONF(detector.patience),
-		.help = "Coronet's own. How long a silent member stays in the ring. `short`: for "
-			"`token`. `corosync`: for the token and consensus timeouts, which grow up "
-			"to 16 nodes. `auto`: `corosync` if the daemon runs under that name and "
-			"`token` is at least 1000, otherwise `short`. The shortest patience among "
-			"the members applies."},
+		.help = "Coronet's own. How long a silent member stays in the ring, and counts "
+			"towards quorum. `short`: for `token`. `corosync`: for the token and "
+			"consensus timeouts, which grow up to 16 nodes. `auto`: `corosync` if the "
+			"daemon runs under that name and `token` is at least 1000, otherwise "
+			"`short`. The shortest patience among the members applies."},
 	{"totem.token", U32, RUNTIME, .unit = "ms", .deflt = "3000", CONF(totem.token_ms),
 		FLAGS(ZERO),
-		.help = "A node that is silent for this time no longer backs a quorum, and with "
-			"the short `patience` it is dropped. At least 30; 2 with heartbeats, "
-			"`idle: spin` and an exclusive `poll_core`."},
+		.help = "With the short `patience`, a node that is silent for this time is "
+			"dropped. At least 30; 2 with heartbeats, `idle: spin` and an exclusive "
+			"`poll_core`."},
 	{"totem.token_coefficient", U32, RUNTIME, .unit = "ms", .deflt = "650",
 		CONF(totem.token_coefficient_ms), FLAGS(0),
 		.help = "Added to `token` for each node beyond the second. Among nodes that send "
-			"heartbeats, it lengthens the leases and the short `patience` only if this "
-			"key is written."},
+			"heartbeats, it lengthens the short `patience` only if this key is "
+			"written."},
 	{"totem.token_warning", U32, RUNTIME, .unit = "%", .deflt = "75", .max = 100,
 		CONF(totem.token_warning_percent),
 		.help = "Part of the token timeout after which a late token is reported. 0: "

@@ -109,11 +109,11 @@ static void delivery_command(void *env, const struct cn_channel_item *it)
 	}
 }
 
-static void delivery_awaits_merge(void *env, bool awaits)
+static void delivery_awaits_merge(void *env, bool awaits, bool is_late)
 {
 	struct cn_planes *p = env;
 
-	cn_sync_awaits_merge(p->sync, awaits);
+	cn_sync_awaits_merge(p->sync, awaits, is_late);
 }
 
 const struct cn_delivery_ops cn_core_ops_delivery = {

@@ -45,7 +45,7 @@ void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_con
 		return;
 	}
 	dc->interval_ns = CN_US(conf->detector.interval_us);
-	dc->lease_ns = CN_MS(conf->detector.lease_ms);
+	dc->short_patience_ns = CN_MS(conf->detector.short_patience_ms);
 	dc->patience_ns = CN_MS(conf->detector.patience_ms);
 	dc->token_ns = CN_MS(conf->detector.token_ms);
 	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;

@@ -7,7 +7,6 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -34,11 +33,9 @@ static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other,
 
 /* The holder. */
 
-/** @return until when the choice of the ring relies on a lease; 0: there is none */
-static cn_ns relied_until(const struct cn_detector *d, const struct cn_lease *lease)
+static cn_ns lease_length(const struct cn_detector *d)
 {
-	return lease->held_until +
-	       (lease->held_until != 0 && !d->resigned ? cn_detector_overtime(d) : 0);
+	return d->silence_ns - cn_detector_tick(d);
 }
 
 /** CROSSING: ignores agreements that the peer sent before it saw our waiver. Assumes a round trip
@@ -57,7 +54,7 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
-		if (node->heartbeat_at + d->conf.lease_ns < now) {
+		if (node->heartbeat_at + d->silence_ns < now) {
 			node->lease.held_until = cn_ns_min(node->lease.held_until, now);
 		}
 	}
@@ -66,7 +63,7 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
-	cn_ns until = now + d->conf.lease_ns - cn_detector_tick(d);
+	cn_ns until = now + lease_length(d);
 	bool overdue =
 		cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews);
 	bool claimed =
@@ -112,7 +109,7 @@ cn_ns cn_detector_stay(const struct cn_detector *d)
 		return 0;
 	}
 	/* To notice a silence, and for the leases to end. */
-	return d->silence_ns + d->conf.lease_ns;
+	return 2 * d->silence_ns;
 }
 
 void cn_detector_resign(struct cn_detector *d, cn_ns now)
@@ -130,11 +127,10 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	const struct cn_detector_node *node = &d->node[idx];
 	bool unbacked = d->standing == CN_STANDING_UNBACKED;
 
-	if (now >= relied_until(d, &node->lease)) { /* a new member may never have had this lease */
+	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
 		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
 	}
-	return (node->lease.held_until <= now + d->conf.lease_ns / 2 &&
-		       !CN_MUTANT(lease_unasked)) ||
+	return (node->lease.held_until <= now + d->silence_ns / 2 && !CN_MUTANT(lease_unasked)) ||
 	       (unbacked && node->lease.hold != CN_HOLD_COUNTED);
 }
 
@@ -164,12 +160,21 @@ static bool has_spares(const struct cn_detector *d, cn_ns now)
 
 		cn_node_set_put(&others, i,
 			i == d->me ||
-				(lease->hold != CN_HOLD_WAIVED && now < relied_until(d, lease) &&
+				(lease->hold != CN_HOLD_WAIVED && now < lease->held_until &&
 					!lease->failed &&
 					(lease->hold == CN_HOLD_COUNTED ||
 						cn_detector_says(d, i, d->me, CN_PATH_ACCEPTED))));
 	}
 	return d->rule.quorate && cn_foresee_quorum(d, &others) != CN_FORESEE_NO;
+}
+
+/** SHORTENING: the patience may have fallen since the renewal. @return when the lease ends */
+static cn_ns shorten(const struct cn_detector *d, struct cn_lease *lease, cn_ns now)
+{
+	if (!CN_MUTANT(long_lease_kept)) {
+		lease->held_until = cn_ns_min(lease->held_until, now + lease_length(d));
+	}
+	return lease->held_until;
 }
 
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
@@ -182,8 +187,8 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 
 	d->renew_at = CN_NEVER;
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_ns until = d->node[i].lease.held_until;
-		bool valid = cn_detector_awaits(d, relied_until(d, &d->node[i].lease), now);
+		cn_ns until = shorten(d, &d->node[i].lease, now);
+		bool valid = cn_detector_awaits(d, until, now);
 		bool abandoned = spares && is_abandoned(d, i, now);
 		bool backs = d->node[i].member &&
 			     (counts_on(d, i, d->me, true) || CN_MUTANT(leaver_counted));
@@ -191,8 +196,8 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&leased, i, i == d->me || (valid && !abandoned && backs));
 		cn_node_set_put(&ended, i, abandoned || (!valid && until != 0));
 		if (valid) {
-			d->renew_at = cn_ns_min(
-				d->renew_at, until - cn_ns_min(until, d->conf.lease_ns / 2));
+			d->renew_at =
+				cn_ns_min(d->renew_at, until - cn_ns_min(until, d->silence_ns / 2));
 		}
 	}
 	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&
@@ -247,7 +252,7 @@ static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&backers, i,
 			wanted && counts_on(d, i, d->me, node->member) &&
 				node->lease.hold == CN_HOLD_COUNTED &&
-				now < relied_until(d, &node->lease) &&
+				now < node->lease.held_until &&
 				(node->member || may_back_from_outside(d, node)));
 	}
 	cn_node_set_put(&backers, d->me, true);
@@ -273,59 +278,14 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/** RESUMPTION: a restarted daemon has forgotten whom it has outvoted, and a new ring's votes are
- * still to be counted. So only the daemons that made a quorum bring it back. */
-static bool may_restore(const struct cn_detector *d, const struct cn_detector_node *node)
-{
-	return (node->member && node->end == CN_END_NONE && cn_detector_is_counted(d)) ||
-	       CN_MUTANT(stranger_restores);
-}
-
-/** SUSPENSION. @param backers this node, and the peers on whose leases the choice relies */
-static void judge_lapse(struct cn_detector *d, struct cn_node_set backers, cn_ns now)
-{
-	struct cn_lapse *lapse = &d->lapse;
-	bool suspended = lapse->state == CN_LAPSE_SUSPENDED;
-
-	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(never_suspends) ||
-		(cn_detector_overtime(d) == 0 && lapse->state == CN_LAPSE_NONE)) {
-		lapse->state = CN_LAPSE_NONE;
-		return;
-	}
-	for (uint32_t i = 0; i < d->n; i++) {
-		if (i != d->me && (!cn_detector_awaits(d, d->node[i].lease.held_until, now) ||
-					  (suspended && !may_restore(d, &d->node[i])))) {
-			cn_node_set_put(&backers, i, false);
-		}
-	}
-	if (d->standing == CN_STANDING_BACKED && cn_foresee_quorum(d, &backers) != CN_FORESEE_NO) {
-		lapse->state = CN_LAPSE_NONE;
-	} else if (lapse->state == CN_LAPSE_NONE) {
-		lapse->state = CN_LAPSE_GRACE;
-		lapse->since = d->standing == CN_STANDING_BACKED ? now : d->unbacked_at;
-	}
-	if (lapse->state == CN_LAPSE_GRACE &&
-		!cn_detector_awaits(d, lapse->since + grace(d), now)) {
-		lapse->state = CN_LAPSE_SUSPENDED;
-	}
-}
-
-/** A withdrawal breaks a minority up into single nodes. A node that suspends its quorum can first
- * give that minority's ring time to form. */
-static cn_ns withdrawal_at(const struct cn_detector *d)
-{
-	bool suspends = cn_detector_overtime(d) != 0 && !CN_MUTANT(suspended_withdraws);
-
-	return d->unbacked_at + (suspends ? d->conf.lease_ns : grace(d));
-}
-
 /* WITHDRAWAL. An installed ring without the votes ends the backing too: a further change could keep
  * votequorum from noticing that ring. */
-static void judge_standing(struct cn_detector *d, const struct cn_node_set *backers, cn_ns now)
+void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
+	struct cn_node_set backers = count_leases(d, now);
 	struct cn_node_set members = cn_detector_members(d);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
-	bool backed = cn_foresee_quorum(d, backers) != CN_FORESEE_NO &&
+	bool backed = cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
 		      (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
 
 	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
@@ -339,23 +299,16 @@ static void judge_standing(struct cn_detector *d, const struct cn_node_set *back
 		d->standing = CN_STANDING_UNBACKED;
 		d->unbacked_at = now;
 	}
-	if (d->standing == CN_STANDING_UNBACKED && cn_detector_awaits(d, withdrawal_at(d), now)) {
+	if (d->standing == CN_STANDING_UNBACKED &&
+		cn_detector_awaits(d, d->unbacked_at + grace(d), now)) {
 		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
 	} else if (d->standing == CN_STANDING_UNBACKED) {
 		d->standing = CN_STANDING_WITHDRAWN;
-		d->withdrawn_at = withdrawal_at(d);
+		d->withdrawn_at = d->unbacked_at + grace(d);
 		d->stats.withdrawn++;
 	}
 	drop_admission(d, now);
 	cn_detector_announce(d, CN_HEARTBEAT_WITHDRAWN, d->standing == CN_STANDING_WITHDRAWN);
-}
-
-void cn_lease_judge(struct cn_detector *d, cn_ns now)
-{
-	struct cn_node_set backers = count_leases(d, now);
-
-	judge_standing(d, &backers, now);
-	judge_lapse(d, backers, now);
 }
 
 /* The grantor. */
@@ -418,8 +371,9 @@ bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
 	       !is_outvoted(d, node);
 }
 
-/* WAITING. OLD_MEMBERS: a lease outlasts the ring in which it was granted. LOST_CLAIM: an undecided
- * outsider with quorum may begin to count its lease, and we may not hear that. */
+/* WAITING. OLD_MEMBERS: a lease outlasts the ring in which it was granted.
+ * LOST_CLAIM: an undecided outsider with quorum may begin to count its lease, and we may not hear
+ * that. */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
 	struct cn_node_set *ret_holders)
 {
@@ -436,7 +390,7 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
 			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
-			lease->granted_until = d->node[i].heartbeat_at + d->conf.lease_ns;
+			lease->granted_until = d->node[i].heartbeat_at + d->silence_ns;
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
 		cn_node_set_put(ret_holders, i,

@@ -7,8 +7,8 @@
  * lease ends at most an interval after its grantor has installed a quorum without the holder.
  * Any two quorums share a node, so the old side gives way. The names in lease.c are the model's.
  *
- * A ring with more patience than a lease (cn_detector_overtime()) chooses its members as if leases
- * lasted that long. Its nodes suspend their quorum when the real ones run out.
+ * A lease lasts as long as the ring keeps a silent member (timeouts.h). So no node loses quorum in
+ * an outage that would not cost it its members.
  *
  * @source docs/internals/protocol.md, "Leases"; tests/spin/lease.pml
  */
@@ -25,16 +25,6 @@ enum cn_standing {
 	CN_STANDING_BACKED,   /**< they do, or it has no quorum */
 	CN_STANDING_UNBACKED, /**< for less than the grace period, in which others may answer */
 	CN_STANDING_WITHDRAWN /**< it accepts nobody for a tick, and until it has lost quorum */
-};
-
-/** Whether too many leases have run out, on a node that keeps its members meanwhile. */
-struct cn_lapse {
-	enum {
-		CN_LAPSE_NONE,
-		CN_LAPSE_GRACE,    /**< others may yet answer */
-		CN_LAPSE_SUSPENDED /**< clients are told "no quorum" until the leases return */
-	} state;
-	cn_ns since;
 };
 
 /** A peer's lease from this node. */
@@ -79,7 +69,7 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 /** Sets CN_PATH_EXPIRED in our row, and `renew_at`. O(n). @role owner */
 void cn_lease_expire(struct cn_detector *d, cn_ns now);
 
-/** Updates `standing` and `lapse` from the leases and the choice. O(n). @role owner */
+/** Updates `standing` from the leases and the choice. O(n). @role owner */
 void cn_lease_judge(struct cn_detector *d, cn_ns now);
 
 /** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */

@@ -9,6 +9,8 @@
 
 /** Heartbeat intervals in which running peers are heard, or take us in after a hold-down. */
 #define SETTLE_INTERVALS 3u
+/** Beyond the shortest hold-down. Pacemaker kills those of its daemons that wait much longer. */
+#define WAIT_OF_ALL CN_MS(4500)
 /** Beyond the longest hold-down, and below systemd's timeout for a service's start. */
 #define WAIT_MAX CN_SEC(60)
 
@@ -48,12 +50,18 @@ void cn_merge_wait_judge(struct cn_detector *d, cn_ns now)
 		w->state = CN_MERGE_NONE;
 	} else if (!cn_detector_awaits(d, w->since + WAIT_MAX, now)) {
 		w->state = CN_MERGE_OVERDUE;
+	} else if (!cn_detector_awaits(d, w->since + WAIT_OF_ALL, now) &&
+		   !CN_MUTANT(all_joins_wait)) {
+		w->state = CN_MERGE_LATE;
 	}
 }
 
-bool cn_detector_awaits_merge(const struct cn_detector *d)
+enum cn_merge_prospect cn_detector_merge_prospect(const struct cn_detector *d)
 {
 	enum cn_merge_state state = d->merge_wait.state;
 
-	return (state == CN_MERGE_STARTING || state == CN_MERGE_AWAITED) && !CN_MUTANT(joins_alone);
+	if (state == CN_MERGE_NONE || state == CN_MERGE_OVERDUE || CN_MUTANT(joins_alone)) {
+		return CN_MERGE_UNEXPECTED;
+	}
+	return state == CN_MERGE_LATE ? CN_MERGE_LATER : CN_MERGE_SOON;
 }

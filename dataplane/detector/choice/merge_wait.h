@@ -15,6 +15,7 @@ enum cn_merge_state {
 	CN_MERGE_STARTING, /**< the detector has yet to run; then it waits to hear the peers */
 	CN_MERGE_NONE,
 	CN_MERGE_AWAITED,
+	CN_MERGE_LATE,   /**< for longer than most programs can wait */
 	CN_MERGE_OVERDUE /**< we are still held down, and clients do not wait for longer */
 };
 

@@ -140,7 +140,7 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
 	ret->silence_ns = d->silence_ns;
-	ret->suspension = d->suspension;
+	ret->suspended = d->node[d->me].head.suspended;
 	ret->n_awaited = cn_node_set_count(&d->awaited);
 	d->stay_ns = cn_detector_stay(d);
 	ret->stay_ns = d->stay_ns;

@@ -21,7 +21,7 @@ static bool is_on_our_side(const struct cn_detector *d, const struct cn_detector
 /** A patient ring keeps the last heartbeat of a silent member, but must not act on it for long. */
 static bool is_current(struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
 {
-	cn_ns until = CN_MAX(node->heartbeat_at, d->resumed_at) + d->conf.lease_ns;
+	cn_ns until = CN_MAX(node->heartbeat_at, d->resumed_at) + d->conf.short_patience_ns;
 
 	return node->unicast_at != 0 &&
 	       (cn_detector_awaits(d, until, now) || CN_MUTANT(stale_member_heeded));
@@ -112,7 +112,8 @@ static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
 	return r;
 }
 
-bool cn_rival_judge(struct cn_detector *d, cn_ns now)
+/** @return true if we yield */
+static bool weigh_rivals(struct cn_detector *d, cn_ns now)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
 	struct ring_report ring = d->rule.may_split ? ask_members(d, now) : (struct ring_report){0};
@@ -128,12 +129,39 @@ bool cn_rival_judge(struct cn_detector *d, cn_ns now)
 	d->row_unsent |= rival != head->rival;
 	head->rival = rival;
 	rival = CN_MAX(rival, ring.rival);
-	if (d->suspension == CN_SUSPENSION_RIVAL && d->rule.quorate && d->rule.may_split &&
-		!cn_detector_is_counted(d)) {
+	if (head->suspended && d->rule.quorate && d->rule.may_split && !cn_detector_is_counted(d)) {
 		return true; /* clients still have the view that has yielded */
 	}
 	return ring.claims ? rival == CN_RIVAL_PREVAILS && !CN_MUTANT(never_yields)
 			   : rival != CN_RIVAL_NONE && !CN_MUTANT(incumbent_ignored);
+}
+
+void cn_rival_judge(struct cn_detector *d, cn_ns now)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+
+	if (weigh_rivals(d, now) != head->suspended) {
+		head->suspended = !head->suspended;
+		d->row_unsent |= head->reports_quorum;
+		d->proposal_untaken = true;
+		d->stats.suspended += head->reports_quorum && head->suspended;
+	}
+	if (!cn_heartbeat_claims_quorum(head)) {
+		d->claimed_at = 0;
+	} else if (d->claimed_at == 0) {
+		d->claimed_at = now;
+	}
+}
+
+bool cn_rival_is_second_quorum(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_detector_node *node = &d->node[idx];
+	bool beside_ours =
+		d->claimed_at != 0 &&
+		node->heartbeat_at >= d->claimed_at + MERGE_INTERVALS * d->conf.interval_ns;
+
+	return node->rival >= CN_RIVAL_LASTING &&
+	       (beside_ours || CN_MUTANT(first_quorum_is_second));
 }
 
 /* LOYALTY. With plain majorities the set with the outsiders would lack the votes anyway. */

@@ -20,11 +20,16 @@
 #include "rings/base/time.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct cn_detector;
 
-/** Updates what our heartbeats say of rivals. @return true if we yield. O(n) @role owner */
-bool cn_rival_judge(struct cn_detector *d, cn_ns now);
+/** Updates what our heartbeats say of rivals, and whether we yield. O(n) @role owner */
+void cn_rival_judge(struct cn_detector *d, cn_ns now);
+
+/** @return true if the node has reported its quorum beside ours for longer than a merge takes. A
+ * node without quorum has rivals too, but that is no split brain. @role owner */
+bool cn_rival_is_second_quorum(const struct cn_detector *d, uint32_t idx);
 
 /** @return true if the members that have left us, or that we cannot reach, have the votes. O(n)
  * @role owner */

@@ -29,7 +29,7 @@ static bool is_heard(const struct cn_detector *d, uint32_t idx, cn_ns now)
 
 bool cn_detector_tolerates_paths(const struct cn_detector *d)
 {
-	return cn_detector_overtime(d) != 0 && !CN_MUTANT(all_paths_needed);
+	return cn_detector_ring_is_patient(d) && !CN_MUTANT(all_paths_needed);
 }
 
 struct cn_node_set cn_indirect_members(const struct cn_detector *d, cn_ns now)

@@ -19,17 +19,33 @@
 #define PING_TIMEOUT_FORMING CN_MS(125)
 #define PING_TIMEOUT_RUNNING CN_SEC(3)
 
-uint64_t cn_listen_window(const struct cn_detector *d)
+/** @return how many heartbeats the loss is averaged over */
+static uint64_t window(const struct cn_detector *d)
 {
 	return 2 * d->silence_ns / d->conf.interval_ns;
 }
 
-/* Outages that the patience is there to bridge must not add up to a lossy path. */
-uint64_t cn_listen_longest_gap(const struct cn_detector *d)
+static bool bridges_outages(const struct cn_detector *d)
 {
-	bool patient = cn_detector_overtime(d) != 0 && !CN_MUTANT(outages_add_up);
+	return cn_detector_ring_is_patient(d) && !CN_MUTANT(outages_add_up);
+}
 
-	return patient ? d->conf.lease_ns / d->conf.interval_ns : 2 * cn_listen_window(d);
+/** @return the most heartbeats in a row whose absence counts as loss */
+static uint64_t longest_gap(const struct cn_detector *d)
+{
+	return bridges_outages(d) ? d->conf.token_ns / d->conf.interval_ns : 2 * window(d);
+}
+
+/* Outages that the patience is there to bridge must not add up to a lossy path. */
+void cn_listen_count(struct cn_detector *d, uint32_t idx)
+{
+	struct cn_detector_node *node = &d->node[idx];
+
+	cn_loss_count(&node->loss, window(d), longest_gap(d), node->head.beat,
+		cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
+	if (bridges_outages(d) && !CN_MUTANT(short_outages_add_up)) {
+		cn_loss_excuse_outage(&node->loss);
+	}
 }
 
 void cn_listen_forget(struct cn_detector *d, uint32_t idx)
@@ -118,8 +134,7 @@ static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 	struct cn_path *ours = &d->node[d->me].row[idx];
 	cn_ns due_at = CN_MAX(node->heartbeat_at, d->resumed_at) + cn_detector_tick(d);
 	uint64_t overdue = now > due_at ? (now - due_at) / d->conf.interval_ns : 0;
-	uint64_t share = cn_loss_after(
-		&node->loss, cn_listen_window(d), CN_MIN(overdue, cn_listen_longest_gap(d)));
+	uint64_t share = cn_loss_after(&node->loss, window(d), CN_MIN(overdue, longest_gap(d)));
 	uint8_t loss_pct = node->loss.begun && node->unicast_at != 0
 				   ? (uint8_t)(share * 100 / CN_LOSS_ONE)
 				   : 0;

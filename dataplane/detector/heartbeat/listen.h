@@ -30,10 +30,7 @@ void cn_listen_forget(struct cn_detector *d, uint32_t idx);
 /** After a new choice: asks for another refresh if more paths count now. O(n). @role owner */
 void cn_listen_review(struct cn_detector *d, cn_ns now);
 
-/** @return how many heartbeats the loss is averaged over. @role owner */
-uint64_t cn_listen_window(const struct cn_detector *d);
-
-/** @return the most heartbeats in a row whose absence counts as loss. @role owner */
-uint64_t cn_listen_longest_gap(const struct cn_detector *d);
+/** Counts the node's newest heartbeat, and those that are missing before it. @role owner */
+void cn_listen_count(struct cn_detector *d, uint32_t idx);
 
 #endif

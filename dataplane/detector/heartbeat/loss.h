@@ -16,6 +16,10 @@
 
 #define CN_LOSS_ONE (1u << 24)
 
+/** So many missed heartbeats in a row, and then so many that arrive, were an outage. Loss that
+ * matters seldom leaves such a run. */
+#define CN_LOSS_OUTAGE_RUN 3u
+
 enum cn_loss_class {
 	CN_LOSS_SOUND,
 	CN_LOSS_DOUBTFUL, /**< good enough to keep a member, but not to admit one */
@@ -24,8 +28,10 @@ enum cn_loss_class {
 
 /** All zero: no heartbeat has arrived. */
 struct cn_loss {
-	uint32_t share; /**< of CN_LOSS_ONE */
-	uint16_t beat;  /**< the sender's count of periodic heartbeats, when it was last heard */
+	uint32_t share;            /**< of CN_LOSS_ONE */
+	uint32_t share_before_gap; /**< what `share` would be without the last long gap */
+	uint16_t run;  /**< heartbeats that have arrived in a row since that gap; 0: none did */
+	uint16_t beat; /**< the sender's count of periodic heartbeats, when it was last heard */
 	bool begun;
 };
 
@@ -55,11 +61,30 @@ static inline void cn_loss_count(
 	uint16_t sent = (uint16_t)(beat - l->beat);
 
 	if (l->begun && sent != 0 && sent <= longest) {
-		l->share = cn_loss_after(l, window, (uint64_t)sent - periodic);
+		uint32_t missed = (uint32_t)sent - periodic;
+
+		if (missed != 0) {
+			l->run = missed >= CN_LOSS_OUTAGE_RUN;
+			l->share_before_gap = l->share;
+		} else if (l->run != 0 && l->run < CN_LOSS_OUTAGE_RUN) {
+			l->run++;
+		}
+		l->share = cn_loss_after(l, window, missed);
 		l->share = (uint32_t)(l->share * window / (window + periodic));
+		l->share_before_gap =
+			(uint32_t)(l->share_before_gap * window / (window + periodic));
 	}
 	l->beat = beat;
 	l->begun = true;
+}
+
+/** Takes the last gap back once it has proved to be an outage. @role any */
+static inline void cn_loss_excuse_outage(struct cn_loss *l)
+{
+	if (l->run == CN_LOSS_OUTAGE_RUN) {
+		l->share = l->share_before_gap < l->share ? l->share_before_gap : l->share;
+		l->run = 0;
+	}
 }
 
 #endif

@@ -121,8 +121,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	cn_lease_renew(d, idx, now);
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_TRAILER) &&
 		!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {
-		cn_loss_count(&node->loss, cn_listen_window(d), cn_listen_longest_gap(d),
-			m->head.beat, cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
+		cn_listen_count(d, idx);
 	}
 }
 
@@ -199,7 +198,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 	}
 	node = &d->node[idx];
 	/* A false notice of its end must not keep a node out for good. */
-	if (h->incarnation == node->ended && now - node->lost_at < d->conf.lease_ns) {
+	if (h->incarnation == node->ended && now - node->lost_at < d->conf.short_patience_ns) {
 		return CN_DROP_STALE;
 	}
 	if (is_unreadable(d, m)) {

@@ -11,24 +11,26 @@
 /** Well below the shortest time for which Totem waits for a token. */
 #define HOLD_MIXED CN_MS(25)
 
+/* MEMBERS_ONLY: a holder of our lease need not know of the nodes that we propose. */
 cn_ns cn_timeouts_silence(const struct cn_detector *d)
 {
-	cn_ns least = cn_ns_min(d->conf.lease_ns, INTERVALS_MIN * d->conf.interval_ns);
+	const cn_ns unannounced = d->conf.short_patience_ns;
+	cn_ns least = cn_ns_min(unannounced, INTERVALS_MIN * d->conf.interval_ns);
 	cn_ns silence = d->conf.patience_ns;
 
 	/* A member that our node list lacks announces nothing to us. */
 	if (silence == 0 || d->has_unconfigured_members) {
-		return d->conf.lease_ns;
+		return unannounced;
 	}
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(patient_alone); i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		if (i == d->me || !cn_detector_in_ring(node)) {
+		if (i == d->me || !node->member) {
 			continue;
 		}
-		/* Up to release 0.4.0 a node waits for one lease, and announces nothing. */
+		/* Up to release 0.4.0 a node has the short patience, and announces nothing. */
 		if (node->kind != CN_KIND_WATCHED || node->head.patience_ms == 0) {
-			silence = cn_ns_min(silence, d->conf.lease_ns);
+			silence = cn_ns_min(silence, unannounced);
 		} else {
 			silence = cn_ns_min(silence, CN_MS(node->head.patience_ms));
 		}

@@ -9,20 +9,20 @@
 
 #include "dataplane/detector/detector_state.h"
 
-/** @return for how long our ring keeps a silent node. O(n). @role owner */
+/** @return for how long our ring keeps a silent node, and a lease lasts. O(n). @role owner */
 cn_ns cn_timeouts_silence(const struct cn_detector *d);
 
-/** @return true if our own settings keep a silent member beyond its lease. Unlike the ring's
- * patience, this does not change with the proposal. @role owner */
+/** @return true if our own settings have Corosync's patience. Unlike the ring's patience, this does
+ * not change with the members. @role owner */
 static inline bool cn_detector_is_patient(const struct cn_detector *d)
 {
-	return d->conf.patience_ns > d->conf.lease_ns;
+	return d->conf.patience_ns > d->conf.short_patience_ns;
 }
 
-/** @return how long a silent member is kept after its lease has run out. @role owner */
-static inline cn_ns cn_detector_overtime(const struct cn_detector *d)
+/** @return true if all members have more than the short patience. @role owner */
+static inline bool cn_detector_ring_is_patient(const struct cn_detector *d)
 {
-	return d->silence_ns - cn_ns_min(d->silence_ns, d->conf.lease_ns);
+	return d->silence_ns > d->conf.short_patience_ns;
 }
 
 #endif

@@ -1,43 +1,50 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What operators see of a suspended quorum, a second quorum, and a path that the ring does without.
+"""What operators see of a long outage, a second quorum, and a path that the ring does without.
 
 The suite parity compares the same faults with Corosync, and tests/sim/sim_quorum checks the bounds.
 """
 
 import functools
 import os
-import subprocess
-import sys
+import time
 
-import harness
+import harness  # noqa: F401
 import findings
 import netns
 import vsrun
-from checks import expect, expect_equal
+from checks import expect
 from failover_run import ALL, WAIT_S, Watched
 
-CS_ERR_ACCESS = 11
-KEYSCALL = os.path.join(harness.ROOT, "tests", "integration", "keyscall.py")
 
-
-def suspension(args, kind):
-    """Node 3 is cut off for longer than its leases, and returns before its patience ends."""
+def outage(args, kind):
+    """Node 3 is cut off for twice totem.token, within its patience. No client notices."""
     with Watched(args, {"token": 1500, "patience": "corosync"}, nodes=6,
                  kind=kind.of_build(args.build)) as run:
         run.start()
+        run.client(1, "--rate", 500, "--max", 400)
         run.cluster.silence(3, 0)
-        findings.finds(run, 3, "quorum", "^Quorum is suspended")
-        answer = run.cluster.popen(3, [sys.executable, KEYSCALL, "calls"], text=True,
-                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        refusal = answer.communicate("set\tshared.key\tvalue\n", WAIT_S)[0]
+        time.sleep(3)
         run.cluster.silence(3, 0, False)
-        run.has_quorum(run.nodes)
-        expect_equal("the answer to a write without quorum", int(refusal), CS_ERR_ACCESS)
-        run.cluster.wait_log(3, "Quorum is suspended")
-        for node in run.nodes:
-            expect(all(ring == run.nodes for ring in run.rings(node)),
-                   f"node {node} had the rings {run.rings(node)}")
+        run.clients_have(max(client.got() for client in run.clients) + 100, WAIT_S)
+        run.expect_quorum_kept(run.nodes)
+        run.expect_no_change(run.nodes)
+        return run.end()
+
+
+def replugged(args):
+    """A node hears the others' quorum while they hold it down. That is no split brain."""
+    with Watched(args, {"token": 1500}) as run:
+        run.start()
+        run.cluster.silence(3, 0)
+        run.reach([3])
+        run.reach([1, 2])
+        run.cluster.silence(3, 0, False)
+        run.reach(ALL)
+        run.has_quorum(ALL)
+        findings.finds(run, 3, "second_quorum")
+        for node in ALL:
+            expect("Split brain" not in run.cluster.log_text(node), run.cluster.log_text(node))
 
 
 def unused_path(args, kind):
@@ -99,8 +106,7 @@ def other_patience(args):
         findings.finds(run, 1, "config", "totem.patience")
         advice = run.cluster.run(1, [os.path.join(args.build, "apps/coronet/coronet"), "doctor",
                                      run.cluster.nodes[1].conf], check=False).stdout
-        expect("`token_coefficient: 650` and `consensus: 1980`" in advice
-               and "add 2630 ms to stonith-watchdog-timeout" in advice, advice)
+        expect("a silent member stays for 3730 ms" in advice, advice)
 
 
 def corosyncs_name(args):
@@ -120,7 +126,8 @@ def main():
     kinds = [netns.Coronet, *[netns.CoronetDpdk, netns.CoronetXdp] * args.full]
     vsrun.parts(args, [
         *((f"{part.__name__.replace('_', ' ')}, {kind.name}", functools.partial(part, kind=kind))
-          for part in (suspension, unused_path) for kind in kinds),
+          for part in (outage, unused_path) for kind in kinds),
+        ("a node is plugged back", replugged),
         ("a deaf rival", deaf_rival),
         ("two tie breakers", two_tie_breakers),
         ("another patience", other_patience),

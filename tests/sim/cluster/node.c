@@ -170,12 +170,12 @@ static void op_event(void *env, const struct cn_channel_item *it)
 	(void)it; /* this node's modules send none */
 }
 
-static void op_suspension(void *env, enum cn_suspension why)
+static void op_suspension(void *env, bool suspended)
 {
 	struct cn_node *n = env;
 
 	if (n->sim->votes != NULL) {
-		cn_votes_suspend(n->sim->votes, n, why);
+		cn_votes_suspend(n->sim->votes, n, suspended);
 	}
 }
 
@@ -508,7 +508,7 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 	ret->detector = (struct cn_detector_conf){.me = n->id,
 		.incarnation = n->born,
 		.interval_ns = o->interval != 0 ? o->interval : o->silence / 10,
-		.lease_ns = o->silence,
+		.short_patience_ns = o->silence,
 		.patience_ns = patience_of(n),
 		.token_ns = o->silence,
 		.multicast = !o->unicast,

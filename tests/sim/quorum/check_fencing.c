@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Q1, the bound on two sides with quorum on which fencing rests; see untidy.h. It goes by what
- * clients are told, and reads no detector's state.
+ * Q1, the bound on two sides with quorum on which fencing rests; see untidy.h. It goes by the
+ * views in effect, and reads no detector's state.
  */
 #include "controlplane/engines/votequorum/vote_outlook.h"
 #include "tests/sim/cluster/node.h"
@@ -32,7 +32,7 @@ static bool is_unleased(
 
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
 		cn_ns started_at = u->votes.voter[i].started_at;
-		bool expired = started_at + u->sim->opt.silence < u->sim->now;
+		bool expired = started_at + u->sim->opt.patience < u->sim->now;
 
 		waited |= (uint64_t)(started_at < v->activated_at || expired) << i;
 	}
@@ -103,10 +103,19 @@ static bool has_merged(const struct cn_untidy *u, uint32_t idx)
 	return n_winners != 0 && n_merged == n_winners;
 }
 
-/** @return sbd's bound. The node tells its clients in a few turns of its planes. */
-static cn_ns long_bound(const struct cn_untidy *u, cn_ns step)
+/** The node tells its clients in a few turns of its planes. */
+static cn_ns short_bound(const struct cn_untidy *u, cn_ns step)
 {
-	return u->sim->opt.silence + u->sim->opt.interval * 3 / 2 + 2 * step;
+	return u->sim->opt.interval * 3 / 2 + 2 * step;
+}
+
+/** @return a lease of the node's ring: the shortest patience among its members. */
+static cn_ns lease_of(const struct cn_untidy *u, uint32_t idx)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	return (u->votes.voter[idx].members & (o->impatient | o->release_040)) != 0 ? o->silence
+										    : o->patience;
 }
 
 /** A directed play has none of the causes for the long bound, but a restart or a freeze. */
@@ -133,9 +142,8 @@ static void check_outvoted(struct cn_untidy *u, uint32_t idx, cn_ns step)
 		return;
 	}
 	node->outvoted_for += step;
-	if (!cn_voter_claims(v) ||
-		node->outvoted_for <=
-			long_bound(u, step) - (has_short_bound(u, idx) ? u->sim->opt.silence : 0)) {
+	if (node->outvoted_for <=
+		short_bound(u, step) + (has_short_bound(u, idx) ? 0 : lease_of(u, idx))) {
 		return;
 	}
 	if (v->vote.conf.last_man && has_quorum_with(u, v, all_nodes(u) & ~node->winners)) {
@@ -205,7 +213,7 @@ static void check_split(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	uint32_t rival = applies ? find_rival(u, idx) : idx;
 
 	node->split_for = rival != idx ? node->split_for + step : 0;
-	if (node->split_for <= long_bound(u, step)) {
+	if (node->split_for <= u->sim->opt.silence + short_bound(u, step)) {
 		return;
 	}
 	if (cn_vote_may_split(&v[idx].vote) && (v[idx].members & old) != 0 &&

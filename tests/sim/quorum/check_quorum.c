@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Q2 to Q8, the predicates on availability in runs with untidy faults; see untidy.h. They look at
+ * Q2 to Q10, the predicates on availability in runs with untidy faults; see untidy.h. They look at
  * the running nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
 #include "dataplane/core/core_state.h"
@@ -128,10 +128,27 @@ static bool trusts_culprit(const struct cn_untidy *u, const struct cn_detector *
 	       (d->paths.unsound[u->culprit].word[0] & d->choice.word[0]) == 0;
 }
 
+/** Q10 */
+static void check_alarms(struct cn_untidy *u, const struct cn_detector *d)
+{
+	bool is_ordinary = u->kind == CN_UNTIDY_OUTAGES || u->kind == CN_UNTIDY_BLIPS;
+	bool has_one_quorum = u->sole_quorum ||
+			      (is_ordinary && !d->rule.may_split && u->option != CN_UNTIDY_DEVICE);
+
+	for (uint32_t i = 0; i < d->n && has_one_quorum; i++) {
+		if (cn_rival_is_second_quorum(d, i)) {
+			cn_check_fail(&u->sim->check, "Q10", CN_TRACE_NONE,
+				"at %lu ms node %u takes node %u for a second quorum",
+				ms(u->sim->now), d->me + 1, i + 1);
+		}
+	}
+}
+
 void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d)
 {
 	struct cn_untidy_node *node = &u->node[d->me];
 
+	check_alarms(u, d);
 	node->decided = d->resigned || cn_detector_has_decided(d, d->me);
 	if (d->standing == CN_STANDING_WITHDRAWN) {
 		node->withdrew_at = u->sim->now;
@@ -247,7 +264,7 @@ static void on_suspended(void *env, uint32_t idx)
 	struct cn_untidy *u = env;
 	const struct cn_voter *v = &u->votes.voter[idx];
 
-	u->marks[CN_SEEN_YIELDED] += v->suspension == CN_SUSPENSION_RIVAL;
+	u->marks[CN_SEEN_YIELDED] += v->suspended;
 	if (cn_voter_claims(v)) {
 		u->marks[CN_SEEN_RESUMED]++;
 		cn_check_fencing_claim(u, idx);

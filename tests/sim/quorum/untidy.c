@@ -342,7 +342,7 @@ static void play_outages(struct cn_untidy *u)
  * over knet after its links are up again. */
 static void play_blips(struct cn_untidy *u)
 {
-	u->together = all_nodes(u);
+	u->together = u->keepers = all_nodes(u);
 	for (uint32_t i = 0; i < 4; i++) {
 		uint64_t nodes = cn_rng_range(&u->rng, 1, all_nodes(u));
 		cn_ns cut = 0; /* never shrinks, or a cut would end another on their common path */

@@ -6,14 +6,15 @@
  *   untidy.c           what a seed means, and the faults
  *   plays/             fixed sequences of faults
  *   check_fencing.c    safety: Q1
- *   check_quorum.c     availability: Q2 to Q8
+ *   check_quorum.c     availability: Q2 to Q10
  *   rates.c            availability where faults overlap
  *   votes.c            votequorum
  *
- *   Q1  a node reports quorum for at most a lease and 1.5 heartbeat intervals after others have
- *       gained it without that node; in a directed play, mostly for just the intervals. Not counted
- *       is the time in which the node does not run, or synchronises a ring with those others. Where
- *       an option gives both sides the votes, the time counts while the two rings hear each other
+ *   Q1  a node has a ring without quorum, which is what sbd learns of, at most a lease and 1.5
+ *       heartbeat intervals after others have gained quorum without it; in a directed play, mostly
+ *       after just the intervals. Not counted is the time in which the node does not run, or
+ *       synchronises a ring with those others. Where an option gives both sides the votes, the
+ *       time counts while the two rings hear each other, until one yields
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
  *       set gets the quorum. A directed play may name nodes that keep it in any case
  *   Q3  where all faults are one node's, no other node is left out
@@ -21,9 +22,11 @@
  *   Q5  once the faults have ended, the ring is whole within a hold-down that fits the harm
  *   Q6  a daemon that has restarted keeps its first quorum, until the next fault
  *   Q7  while all rows are current, a node decides on a ring within a timeout and two intervals
- *   Q8  pauses and outages within the patience drop no member, nor do paths that the token does not
- *       take; nodes that return together after a longer outage all belong to the first quorum
- *   Q9  clients join no group on a node that is held down; in one play
+ *   Q8  pauses and outages within the patience cost no member and no quorum, nor do paths that
+ *       the token does not take; nodes that return together after a longer outage all belong to
+ *       the first quorum
+ *   Q9  on a node that is held down dlm joins no group, and others wait for seconds; in one play
+ *   Q10 an outage and its end are reported as no split brain
  *
  * No node can know which paths are sound while faults of several nodes overlap. In such random runs
  * the cases of Q2 and Q6 are counted, and their rate has a ceiling.
@@ -68,7 +71,7 @@ enum cn_untidy_option {
 #define CN_UNTIDY_MARKS(X)                                                                         \
 	X(OVERLAP, "nodes that had quorum when a ring without them got it")                        \
 	X(OUTVOTED, "nodes of a sound set that gave way to a ring with quorum")                    \
-	X(RESUMED, "quorums that returned after a suspension")                                     \
+	X(RESUMED, "quorums that returned after they had yielded")                                 \
 	X(YIELDED, "quorums that were suspended for a rival")                                      \
 	X(PATIENT, "runs with Corosync's patience")                                                \
 	X(MIXED, "runs with mixed patience, and nodes of release 0.4.0")                           \
@@ -185,7 +188,7 @@ void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon is killed, and its watcher tells the nodes that it reaches. */
 void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
-/** Watches the run from now on, for Q1 to Q8. */
+/** Watches the run from now on, for Q1 to Q10. */
 void cn_check_quorum_begin(struct cn_untidy *u);
 
 /** The state of a node's detector may have changed. */

@@ -114,16 +114,15 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	v->activated(v->env, n->idx, was_quorate);
 }
 
-void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, enum cn_suspension why)
+void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, bool suspended)
 {
-	static const char *const causes[] = {"is lifted", "for leases", "for a rival"};
 	struct cn_voter *voter = &v->voter[n->idx];
 	bool claimed = cn_voter_claims(voter);
 
-	if (why != voter->suspension) {
-		cn_trace_note(&n->sim->trace, n->proc, "suspension of quorum %s", causes[why]);
+	if (suspended != voter->suspended) {
+		cn_trace_note(&n->sim->trace, n->proc, suspended ? "yields" : "yields no longer");
 	}
-	voter->suspension = why;
+	voter->suspended = suspended;
 	if (cn_voter_claims(voter) != claimed) {
 		v->suspended(v->env, n->idx);
 	}

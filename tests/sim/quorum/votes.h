@@ -7,7 +7,6 @@
 #define CN_VOTES_H
 
 #include "controlplane/engines/votequorum/vote.h"
-#include "dataplane/detector/quorum_rule.h"
 #include "dataplane/totem/ring_id.h"
 #include "rings/base/time.h"
 
@@ -28,13 +27,13 @@ struct cn_voter {
 	uint64_t ring_seq;              /**< of the view in effect */
 	uint64_t members;               /**< of the view in effect; bits of indices */
 	bool quorate;                   /**< by the votes of that view */
-	enum cn_suspension suspension;
+	bool suspended;                 /**< it yields to a rival */
 };
 
 /** @return true if the node's clients were last told that it has quorum. */
 static inline bool cn_voter_claims(const struct cn_voter *v)
 {
-	return v->quorate && v->suspension == CN_SUSPENSION_NONE;
+	return v->quorate && !v->suspended;
 }
 
 struct cn_votes {
@@ -61,7 +60,7 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
 
 /** The node's control thread has a new proposal. */
-void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, enum cn_suspension why);
+void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, bool suspended);
 
 /** @return true if a node in the state `from` would have quorum in a view of `members`. */
 bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members);

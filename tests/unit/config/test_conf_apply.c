@@ -392,7 +392,7 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 		if (table[i].rc == 0) {
 			assert_int_equal(conf.totem.token_ms, table[i].totem_ms);
 			assert_int_equal(conf.detector.token_ms, table[i].token_ms);
-			assert_int_equal(conf.detector.lease_ms, table[i].silence_ms);
+			assert_int_equal(conf.detector.short_patience_ms, table[i].silence_ms);
 			assert_int_equal(conf.detector.interval_us, table[i].interval_us);
 			assert_int_equal(conf.detector.loss_min_ms, table[i].loss_min_ms);
 		}
@@ -407,7 +407,7 @@ static void cn_conf_apply__patience__by_name_token_and_key(void **state)
 	static const struct {
 		const char *text;
 		bool is_corosync;
-		uint32_t lease_ms, patience_ms;
+		uint32_t short_ms, patience_ms;
 	} table[] = {
 		{TOTEM(BEATS) THREE, false, 3000, 3000},
 		{TOTEM(BEATS) THREE, true, 3000, 3650 + 4380 + 300},
@@ -428,7 +428,7 @@ static void cn_conf_apply__patience__by_name_token_and_key(void **state)
 
 		e.is_corosync = table[i].is_corosync;
 		assert_int_equal(apply_on(&e, table[i].text, &t, &d, &conf), 0);
-		assert_int_equal(conf.detector.lease_ms, table[i].lease_ms);
+		assert_int_equal(conf.detector.short_patience_ms, table[i].short_ms);
 		assert_int_equal(conf.detector.patience_ms, table[i].patience_ms);
 		cn_conf_fini(&conf);
 		cn_conf_tree_fini(&t);

@@ -347,13 +347,13 @@ static void join__merge_is_awaited__only_libcpg_waits_until_it_has_synchronised(
 	begin(true);
 	answer(false);
 	dlm = bed_attach(&w.node, 8);
-	cn_sync_awaits_merge(w.sync, true);
+	cn_sync_awaits_merge(w.sync, true, false);
 	m = join();
 	bed_free(&m);
 	assert_int_equal(
 		bed_request(dlm, CN_REQ_CPG_JOIN, 0, &request, sizeof request), CN_TAKE_WAIT);
 	configuration(CN_CONF_TRANSITIONAL, 1);
-	cn_sync_awaits_merge(w.sync, false);
+	cn_sync_awaits_merge(w.sync, false, false);
 	assert_int_equal(
 		bed_request(dlm, CN_REQ_CPG_JOIN, 0, &request, sizeof request), CN_TAKE_WAIT);
 	assert_int_equal(dlm->n_answers, 0);
@@ -364,6 +364,28 @@ static void join__merge_is_awaited__only_libcpg_waits_until_it_has_synchronised(
 	bed_free(&m);
 	m = bed_detach(dlm);
 	bed_free(&m);
+}
+
+static void join__merge_is_late__only_dlm_waits(void **state)
+{
+	struct cn_req_cpg_join request = {.group = bed_name("dlm:ls:fs"), .pid = 8};
+	struct cn_client *program[2];
+	struct bed_msg m;
+
+	(void)state;
+	begin(true);
+	answer(false);
+	program[0] = bed_attach(&w.node, 8);
+	program[1] = bed_attach(&w.node, 9);
+	cn_sync_awaits_merge(w.sync, true, true);
+	assert_int_equal(bed_request(program[0], CN_REQ_CPG_JOIN, 0, &request, sizeof request),
+		CN_TAKE_WAIT);
+	assert_int_equal(bed_join(program[1], "attrd", 0, &m), CN_CS_OK);
+	bed_free(&m);
+	for (size_t i = 0; i < CN_ARRAY_LEN(program); i++) {
+		m = bed_detach(program[i]);
+		bed_free(&m);
+	}
 }
 
 #define QUORATE(name) cmocka_unit_test_setup_teardown(name, with_quorum, end)
@@ -383,6 +405,7 @@ int main(void)
 		FRESH(ready__quorum_unsettled__waits_only_for_a_native_member),
 		FRESH(join__during_synchronisation__accepted),
 		FRESH(join__merge_is_awaited__only_libcpg_waits_until_it_has_synchronised),
+		FRESH(join__merge_is_late__only_dlm_waits),
 		QUORATE(position__frames_skipped_or_wrapped__follows_the_frame),
 		QUORATE(send__kind_of_the_library__travels_as_a_part_without_a_first),
 	};

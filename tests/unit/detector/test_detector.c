@@ -42,7 +42,7 @@ static void start_with(uint32_t id, uint32_t n_configured, uint32_t token_ms)
 	struct cn_detector_conf conf = {.me = id,
 		.incarnation = now,
 		.interval_ns = CN_MS(token_ms) / 10,
-		.lease_ns = CN_MS(token_ms),
+		.short_patience_ns = CN_MS(token_ms),
 		.token_ns = CN_MS(token_ms),
 		.counts_votes = true,
 		.votes = 1,

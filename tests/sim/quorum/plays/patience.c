@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays with Corosync's patience, in which quorum is suspended while the members stay.
+ * Plays with Corosync's patience, on all nodes or on some.
  */
 #include "dataplane/totem/instance.h"
 #include "tests/sim/quorum/plays/steps.h"
@@ -31,7 +31,7 @@ static void fail_switch(struct cn_untidy *u, cn_ns length)
 	}
 }
 
-/** One node pauses for longer than its leases, as for a snapshot. */
+/** One node pauses for longer than totem.token, as for a snapshot. */
 static void play_snapshot(struct cn_untidy *u)
 {
 	u->together = u->keepers = all_nodes(u);
@@ -49,22 +49,48 @@ static void play_staggered_thaw(struct cn_untidy *u)
 	}
 }
 
-/** The switch fails again and again. Quorum goes and returns each time, despite wait_for_all and
- * the missing node 4. */
+/** The switch fails again and again, and no client is told. */
 static void play_switch_outages(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
 
 	cn_untidy_kill(u, NODE_4, 21 * token);
 	pass(u, token / 2);
-	u->together = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
 	for (uint32_t i = 0; i < 7; i++) {
 		fail_switch(u, 2 * token);
-		pass(u, token * 5 / 4);
-		expect_quorum(u, 0);
-		pass(u, token * 3 / 2);
-		expect_quorum(u, u->together);
+		pass(u, token * 11 / 4);
 	}
+}
+
+/** Node 3's port fails again and again, mostly for longer than it works. */
+static void flap(struct cn_untidy *u, cn_ns down, cn_ns up)
+{
+	u->together = u->keepers = all_nodes(u);
+	for (cn_ns until = u->sim->now + 10 * u->sim->opt.patience; u->sim->now < until;) {
+		isolate(u, NODE_3, down);
+		pass(u, down + up);
+	}
+}
+
+static void play_long_flaps(struct cn_untidy *u)
+{
+	flap(u, u->sim->opt.silence * 3 / 2, u->sim->opt.silence / 2);
+}
+
+static void play_short_flaps(struct cn_untidy *u)
+{
+	flap(u, 8 * u->sim->opt.interval, 4 * u->sim->opt.interval);
+}
+
+/** Node 3 loses node 1, and the others just before they would leave it out. */
+static void play_patient_steps(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cut(u, NODE_1, NODE_3, 4 * o->patience);
+	pass(u, o->patience - 3 * o->interval);
+	isolate(u, NODE_3, 3 * o->patience);
 }
 
 /** Node 3 is cut off. The others restart, and so have quorum long before its patience ends. */
@@ -77,36 +103,45 @@ static void play_outvoted_early(struct cn_untidy *u)
 	cn_untidy_kill(u, NODE_2, o->interval);
 }
 
-/** Then node 1 restarts once more, and reaches only node 3, but forms no ring with it. */
-static void play_forgetful_grantor(struct cn_untidy *u)
+/** Node 1 goes unheard just after node 3 has joined again, and must not keep its long leases. */
+static void play_patience_falls(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_3, token);
+	pass(u, token);
+	u->end += token;
+	AWAIT(u, u->votes.voter[NODE_1].members == all_nodes(u));
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, token);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, token);
+	pass(u, token * 3 / 4);
+	isolate(u, NODE_1, 2 * token);
+}
+
+/** Node 1 has chosen the returning node 3, and is cut off before it hears that node 2 has too. So
+ * only node 2 proposes node 3, and takes its patience. */
+static void play_impatient_successor(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 
-	play_outvoted_early(u);
-	pass(u, o->silence * 3 / 2);
-	cn_untidy_kill(u, NODE_1, o->interval);
-	cut(u, NODE_1, NODE_2, o->silence);
-	cut(u, NODE_1, NODE_3, 0);
-	filter_joins(u, NODE_3, false, o->silence);
+	cn_untidy_kill(u, NODE_3, o->silence);
+	pass(u, o->silence);
+	u->end += o->silence;
+	AWAIT(u, cn_detector_says(detector(u, NODE_1), NODE_2, NODE_3, CN_PATH_ACCEPTED));
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, o->silence);
+	pass(u, 2 * o->interval);
+	isolate(u, NODE_1, 2 * o->patience);
 }
 
-/** Nodes 4 and 5 lose the others at different times, and stay one ring. */
-static void play_patient_minority(struct cn_untidy *u)
+/** Node 3 is unplugged, and hears the others' quorum while they hold it down. */
+static void play_replugged(struct cn_untidy *u)
 {
-	const struct cn_sim_options *o = &u->sim->opt;
-
-	u->together = 1u << NODE_4 | 1u << NODE_5;
-	for (uint32_t minor = NODE_4; minor <= NODE_5; minor++) {
-		for (uint32_t i = NODE_1; i <= NODE_3; i++) {
-			cut(u, i, minor, 2 * o->patience);
-		}
-		pass(u, 2 * o->interval);
-	}
-	pass(u, o->patience * 3 / 2);
-	u->together = 0;
+	isolate(u, NODE_3, u->sim->opt.patience * 3 / 2);
+	pass(u, u->sim->opt.patience * 3 / 2);
+	u->sole_quorum = true;
 }
 
-/** Node 3 gives the silent node 1 up after one lease, and node 2 must not keep it waiting. */
+/** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
 	u->together = u->keepers = 1u << NODE_2 | 1u << NODE_3;
@@ -189,20 +224,25 @@ static void play_one_returns(struct cn_untidy *u)
 	expect_ring(u, o->silence + 5 * o->interval); /* after node 4's hold-down */
 }
 
-/** Node 3's clients wait with their joins for as long as it is held down, and no longer. */
+/** On node 3 dlm waits with its joins for as long as the node is held down, and no longer. Other
+ * programs wait for a few seconds. */
 static void play_join_while_held(struct cn_untidy *u)
 {
 	const struct cn_detector *d = detector(u, NODE_3);
+	const cn_ns step = u->sim->opt.interval / 4;
+	cn_ns all_wait_for = 0;
 	bool waits = true;
 
 	hold_node_3_down(u);
 	for (cn_ns until = u->sim->now + CN_SEC(60);
 		!d->node[NODE_1].member && u->sim->now < until;) {
-		waits &= cn_detector_awaits_merge(d) &&
-			 !cn_detector_awaits_merge(detector(u, NODE_1));
-		pass(u, u->sim->opt.interval / 4);
+		waits &= cn_detector_merge_prospect(d) != CN_MERGE_UNEXPECTED &&
+			 cn_detector_merge_prospect(detector(u, NODE_1)) == CN_MERGE_UNEXPECTED;
+		all_wait_for += cn_detector_merge_prospect(d) == CN_MERGE_SOON ? step : 0;
+		pass(u, step);
 	}
-	if (!waits || cn_detector_awaits_merge(d)) {
+	if (!waits || all_wait_for > CN_SEC(5) ||
+		cn_detector_merge_prospect(d) != CN_MERGE_UNEXPECTED) {
 		cn_check_fail(&u->sim->check, "Q9", CN_TRACE_NONE, "joins wait at the wrong time");
 	}
 }
@@ -212,8 +252,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(staggered_thaw, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(switch_outages, 4, CN_UNTIDY_WAIT_FOR_ALL, patient),
 	CN_PLAY(outvoted_early, 3, CN_UNTIDY_MAJORITY, patient),
-	CN_PLAY(forgetful_grantor, 3, CN_UNTIDY_MAJORITY, patient),
-	CN_PLAY(patient_minority, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(patient_steps, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(patient_steps, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(mixed_patience, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(impatient_outsider, 3, CN_UNTIDY_MAJORITY, short_on_node_3),
 	CN_PLAY(unused_paths, 4, CN_UNTIDY_MAJORITY, patient),
@@ -222,6 +262,11 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(slow_port, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(one_returns, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(join_while_held, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(long_flaps, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(short_flaps, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(patience_falls, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
+	CN_PLAY(impatient_successor, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
+	CN_PLAY(replugged, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

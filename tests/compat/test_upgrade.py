@@ -228,7 +228,7 @@ def af_xdp_under_ipsec(args):
 
 
 def mixed_patience(args):
-    """The release drops a silent node after totem.token, and patient nodes must go along with it."""
+    """The release drops a silent node after totem.token, and patient nodes must go along."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
     with vsrun.Run(args.build, 3, {"token": 2000}, kind=kinds, extra=release.VOTEQUORUM) as run:
         for i in (2, 3):

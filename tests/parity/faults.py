@@ -5,6 +5,8 @@ import signal
 
 # Both daemons have dropped a silent member of five by then.
 LONG = 20
+# For cut_in_steps(): from a plain cut to beyond the patience of three nodes.
+STEPS = (0, 1.5, 3, 4.5, 6, 7.5, 9)
 
 
 def pause(nodes, seconds, apart=0, times=1):
@@ -19,11 +21,11 @@ def pause(nodes, seconds, apart=0, times=1):
     return fault
 
 
-def outage(nodes, seconds, times=1):
+def outage(nodes, seconds, times=1, apart=5):
     """The switch passes nothing to or from the nodes."""
     def fault(hosts):
         for turn in range(times):
-            hosts.sleep(5 if turn else 0)
+            hosts.sleep(apart if turn else 0)
             hosts.unplug(*nodes)
             hosts.sleep(seconds)
             if seconds >= LONG:
@@ -94,6 +96,20 @@ def broken_paths(*paths):
     return fault
 
 
+def cut_in_steps(node, step, seconds=LONG):
+    """The node loses its path to the first of the others, and a step later those to the rest."""
+    def fault(hosts):
+        first, *rest = (peer for peer in hosts.nodes if peer != node)
+        _break_path(hosts, node, first)
+        hosts.sleep(step)
+        for peer in rest:
+            _break_path(hosts, node, peer)
+        hosts.sleep(seconds)
+        hosts.check_service()
+        hosts.cluster.merge()
+    return fault
+
+
 def unplugged_in_turn(*nodes):
     """The nodes are lost one after the other and return together, twice."""
     def fault(hosts):
@@ -121,8 +137,8 @@ def crash(node):
     return lambda hosts: hosts.kill(node)
 
 
-def crash_loop(node, times=6):
-    """The daemon crashes whenever it is back. 10 s after its last start, the application starts."""
+def crash_loop(node, times=6, delay=10):
+    """The daemon crashes whenever it is back. The application follows its last start by `delay`."""
     def fault(hosts):
         for _ in range(times):
             hosts.wait_whole()
@@ -130,7 +146,7 @@ def crash_loop(node, times=6):
             hosts.kill(node)
             hosts.sleep(1)
             hosts.start(node)
-        hosts.sleep(10)
+        hosts.sleep(delay)
         hosts.start_application(node)
     return fault
 

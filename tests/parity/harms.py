@@ -3,12 +3,18 @@
 
 import collections
 import itertools
+import re
 
 # The harms, each with the amount by which Coronet may exceed Corosync.
 HARMS = {
     "split": 0,  # 1 if any node lost a member that the fault did not kill
     "dropped": 0,  # such members that a quorate ring went on without
+    "told no quorum": 0,  # nodes that the fault did not kill, for however short a time
+    "critical lines": 0,  # in the daemons' logs
     "fenced": 0,  # nodes
+    "rebooted": 0,  # hosts, by sbd
+    "ran twice": 0,  # 1 if the resource ran on two hosts at once
+    "killed as hung": 0,  # daemons of Pacemaker, by pacemakerd
     "two quorums [s]": 1,  # without a common node; the clients are not told at one instant
     "no service": 0,  # times that no quorate node wrote, during a lasting fault
     "idle rings": 0,  # new rings while nothing happened
@@ -16,7 +22,8 @@ HARMS = {
     "stuck": 0,  # nodes that run, and do not work again after the fault
 }
 
-# Beside the kinds of witness.c, the test notes "paused", "resumed" and "ended".
+# Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
+# "resumed", "ended" for a daemon, and "off" for its host.
 Event = collections.namedtuple("Event", "time node kind numbers")
 
 
@@ -26,12 +33,18 @@ def parse(node, text):
             for time, kind, *numbers in map(str.split, text.split("\n")[:-1])]
 
 
+def critical_lines(log):
+    """How many lines of a daemon's log have the priority `crit`, or a higher one."""
+    return len(re.findall(r"^\w+ +\d+ [\d:.]+ (?:crit|alert|emerg) ", log, re.M))
+
+
 def measure(events, begin, end, killed):
-    """The figures of membership and quorum between two times.
+    """The figures of membership, quorum and the resource between two times.
 
     killed: the nodes whose loss is the fault itself."""
     figures = collections.Counter()
     members, quorate, paused, dropped = {}, set(), set(), set()
+    told, active = set(), set()
     lost = collections.defaultdict(set)
     events = sorted(events, key=lambda event: event.time)
     for (time, node, kind, numbers), until in zip(events, [e.time for e in events[1:]] + [end]):
@@ -39,6 +52,7 @@ def measure(events, begin, end, killed):
             present = set(numbers[2:])
             if time >= begin:
                 lost[node] = (lost[node] | members.get(node, set())) - present - killed
+                told |= set() if numbers[0] else {node}
             members[node] = present
             quorate = quorate | {node} if numbers[0] else quorate - {node}
             figures["split"] |= bool(lost[node])
@@ -49,6 +63,9 @@ def measure(events, begin, end, killed):
             quorate.discard(node)
         elif kind in ("paused", "resumed"):
             paused ^= {node}
+        elif kind in ("started", "stopped", "off"):
+            active = active | {node} if kind == "started" else active - {node}
+            figures["ran twice"] |= len(active) > 1
         seconds = max(until - max(time, begin), 0)
         if any(members[a].isdisjoint(members[b])
                for a, b in itertools.combinations(quorate - paused, 2)):
@@ -56,7 +73,20 @@ def measure(events, begin, end, killed):
         if set(members) - paused - quorate - killed:
             figures["a node without quorum [s]"] += seconds
     figures["dropped"] = len(dropped)
+    figures["told no quorum"] = len(told - killed)
     return figures
+
+
+def takeover(events, node, n_nodes):
+    """The times from the others' first ring without the node to what then happens, if it does."""
+    def first(kind, is_own, test=lambda *_: True):
+        return min((event.time for event in events if event.kind == kind
+                    and (event.node == node) == is_own and test(*event.numbers)), default=None)
+
+    left = first("quorum", False, lambda quorate, _, *ring: quorate and node not in ring)
+    times = {"own ring": first("quorum", True, lambda _, __, *ring: 2 * len(ring) <= n_nodes),
+             "reboot": first("off", True), "start elsewhere": first("started", False)}
+    return {f"until {name} [s]": time - left for name, time in times.items() if left and time}
 
 
 def worse(coronet, corosync):

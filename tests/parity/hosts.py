@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Hosts with either daemon and a witness each, and all that a fault can do to them.
 
-The file is the same for both daemons: knet with a key, and no timeout is set.
+The file is the same for both daemons: knet with a key, and no timeout unless a row sets one.
 """
 
 import collections
@@ -10,6 +10,7 @@ import os
 import pathlib
 import signal
 import sys
+import tempfile
 import time
 
 import harness
@@ -23,7 +24,6 @@ sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
 
 import machines  # noqa: E402
 
-DAEMONS = ("Corosync", "Coronet")
 ARBITER = 9
 # Limit of each wait for a condition [s].
 PATIENCE = 150
@@ -31,13 +31,9 @@ PATIENCE = 150
 AFTERMATH = 12
 
 
-def kind_of(daemon, build):
+def as_corosync(kind):
     """Coronet runs under Corosync's name, as after the swap of the packages."""
-    if daemon == "Corosync":
-        return netns.Corosync()
-    kind = netns.Coronet.of_build(build)
-    link = pathlib.Path(isolate.directory(), "corosync")
-    link.unlink(missing_ok=True)
+    link = pathlib.Path(tempfile.mkdtemp(dir=isolate.directory()), "corosync")
     link.symlink_to(kind.daemon)
     kind.daemon = str(link)
     return kind
@@ -48,15 +44,18 @@ class Hosts:
 
     own = ("/etc/corosync",)
 
-    def __init__(self, daemon, build, n_nodes, quorum=""):
-        """quorum: the lines of that section, besides the provider."""
+    def __init__(self, daemon, build, n_nodes, quorum="", totem=(), releases=()):
+        """quorum: the lines of that section, besides the provider. totem: more keys of that one.
+        releases: {node: the installed release that it runs in the place of the daemon}."""
         self.witness, self.has_device = f"{build}/tests/parity/witness", "device" in quorum
         self.nodes = tuple(range(1, n_nodes + 1))
         places = self.nodes + (ARBITER,) * self.has_device
-        self.machines = machines.Machines(dict.fromkeys(places, kind_of(daemon, build)), self.own,
-                                          transport=netns.Knet())
-        self.cluster, self.quorum = self.machines.cluster, quorum
-        self.running, self.killed, self.fenced = set(), set(), set()
+        kinds = dict.fromkeys(places, netns.Corosync() if daemon == "Corosync"
+                              else as_corosync(netns.Coronet.of_build(build)))
+        kinds |= {node: as_corosync(tree.kind()) for node, tree in dict(releases).items()}
+        self.machines = machines.Machines(kinds, self.own, transport=netns.Knet())
+        self.cluster, self.quorum, self.totem = self.machines.cluster, quorum, dict(totem)
+        self.running, self.killed, self.fenced, self.rebooted = set(), set(), set(), set()
         self.programs = collections.defaultdict(list)
         self.notes, self.figures = [], collections.Counter()
         for node in self.nodes:
@@ -66,7 +65,7 @@ class Hosts:
         """Writes the file for the node's next start."""
         self.cluster.set_conf(node, netns.conf_text(
             {n: self.cluster.nodes[n].addr for n in self.nodes}, "knet",
-            netns.Knet(crypto="openssl").totem(self.cluster.keyfile) | totem,
+            netns.Knet(crypto="openssl").totem(self.cluster.keyfile) | self.totem | totem,
             {"state_dir": self.cluster.nodes[node].state_dir},
             f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n"))
 
@@ -171,6 +170,7 @@ class Hosts:
     def power_off(self, node):
         """The host ends without a word."""
         self.running.discard(node)
+        self._note(node, "off")
         self.unplug(node)
         for number in (signal.SIGSTOP, signal.SIGKILL):
             self.signal_host(node, number)
@@ -187,6 +187,11 @@ class Hosts:
     def events(self, node, kind, program="witness"):
         return [event for event in harms.parse(node, self.output(node, program).read_text())
                 if event.kind == kind]
+
+    def history(self):
+        """All events that are judged."""
+        return self.notes + [event for node in self.nodes for program in ("witness", "resource")
+                             for event in harms.parse(node, self.output(node, program).read_text())]
 
     def is_whole(self, node):
         """Whether the node has quorum, in a ring of all that run."""
@@ -236,8 +241,11 @@ class Hosts:
         since = time.time()
         while (left := stuck()) and time.time() < since + PATIENCE:
             self.sleep(0.5)
-        expect(self.running, "no node is left")
+        expect(self.running or self.rebooted, "no node is left")
         told = [event for node in self.nodes for event in self.events(node, "quorum")]
         return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
+                "rebooted": len(self.rebooted),
+                "critical lines": sum(harms.critical_lines(self.output(node, "daemon").read_text())
+                                      for node in self.nodes),
                 "settled after [s]": max(max(event.time for event in told) - over, 0),
-                **harms.measure(told + self.notes, begin, time.time(), self.killed)}
+                **harms.measure(self.history(), begin, time.time(), self.killed)}

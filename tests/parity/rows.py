@@ -20,20 +20,25 @@ import sys
 import threading
 import time
 
-import harness  # noqa: F401
+import harness
 import checks
 import harms
 import host_stalls
 import isolate
 import vsrun
-from hosts import DAEMONS, Hosts
+from hosts import Hosts
 
-# In the environment of a copy: the daemon, a space, and the row's name.
+sys.path.append(os.path.join(harness.ROOT, "tests", "compat"))
+
+import release  # noqa: E402
+
+# In the environment of a copy: "Coronet" or the row's reference, a space, and the row's name.
 PLAY = "CORONET_PARITY_PLAY"
 # Between two starts, which take most of a play's CPU time [s].
 STAGGER = 0.7
 # Of a copy that has met something Unsafe.
 EXIT_UNSAFE = 3
+TWICE = "the resource ran on two hosts at once"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,9 +48,13 @@ class Row:
     nodes: int = 3
     quorum: str = ""
     hosts: type = Hosts
+    totem: dict = dataclasses.field(default_factory=dict)  # more keys, for both daemons
+    reference: str = "Corosync"  # or the version of a release
+    not_upgraded: tuple = ()  # nodes that run that release in Coronet's play too
     late: tuple = ()  # nodes whose application the fault starts
     shows: str = ""  # a harm that both daemons must have, or the fault or its measure is broken
-    # Nodes that no working ring can keep. Corosync may drop fewer, by having no quorum at all.
+    # Nodes that no working ring can keep, and that are told so. Corosync may drop and tell fewer,
+    # by having no working ring at all.
     must_drop: int = 0
     short: bool = False  # it also runs without --full
 
@@ -67,7 +76,9 @@ def _stalls(path, row):
 
 def _play(args, row, daemon):
     shutil.rmtree(args.keep, ignore_errors=True)
-    hosts = row.hosts(daemon, args.build, row.nodes, row.quorum)
+    old = range(1, row.nodes + 1) if daemon in release.COMMITS else row.not_upgraded
+    hosts = row.hosts(daemon, args.build, row.nodes, row.quorum, row.totem,
+                      {node: release.beside(args, row.reference).old for node in old})
     try:
         with _stalls(pathlib.Path(args.keep, "stalls.json"), row):
             hosts.boot(row.late)
@@ -90,7 +101,7 @@ def _launch(args, row, daemon, gate):
         time.sleep(STAGGER)
     env = {name: value for name, value in os.environ.items() if name != isolate.MARK}
     return subprocess.run([sys.executable, sys.argv[0], "--build", args.build,
-                           "--keep", f"{_logs(args, row)}/{daemon}"],
+                           "--keep", f"{_logs(args, row)}/{daemon}", *["--full"] * args.full],
                           env=env | {PLAY: f"{daemon} {row.name}"}, capture_output=True, text=True,
                           check=False)
 
@@ -109,14 +120,18 @@ def _judge(args, row, ahead, start):
     for path in pathlib.Path(_logs(args, row)).glob("*/stalls.json"):
         checks.met_stalls(*json.loads(path.read_text()))
     try:
-        # Coronet's first, so that a failed play of Corosync hides nothing Unsafe.
-        coronet, corosync = (_figures(plays[i].result(), DAEMONS[i]) for i in (1, 0))
-        text = f"Coronet: {harms.describe(coronet)}; Corosync: {harms.describe(corosync)}"
-        worse = harms.worse(coronet,
-                            corosync | {"dropped": max(corosync["dropped"], row.must_drop)})
+        # Coronet's first, so that a failed play of the reference hides nothing Unsafe.
+        coronet = _figures(plays[1].result(), "Coronet")
+        text = f"Coronet: {harms.describe(coronet)}"
+        checks.expect_safe(row.not_upgraded or not coronet.get("ran twice"), f"{TWICE}. {text}")
+        reference = _figures(plays[0].result(), row.reference)
+        text += f"; {row.reference}: {harms.describe(reference)}"
+        worse = harms.worse(coronet, reference | {harm: max(reference[harm], row.must_drop)
+                                                  for harm in ("dropped", "told no quorum")})
+        checks.expect_safe("ran twice" not in worse, f"{TWICE}. {text}")
         checks.expect_safe("two quorums [s]" not in worse, f"two quorums for longer. {text}")
         checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")
-        checks.expect(not row.shows or corosync.get(row.shows) and coronet.get(row.shows),
+        checks.expect(not row.shows or reference.get(row.shows) and coronet.get(row.shows),
                       f"both should have `{row.shows}`. {text}")
     except checks.Failed as error:
         raise checks.Failed(f"{error}\n        logs: {_logs(args, row)}") from error
@@ -142,11 +157,15 @@ def run(args, table, at_once, programs=(), parts=()):
         sys.exit(0)
     pool, gate = concurrent.futures.ThreadPoolExecutor(at_once), threading.Lock()
     named = list(parts)
-    for row in table:
-        if args.only in row.name if args.only else args.full or row.short:
-            def start(row=row):
-                return [pool.submit(_launch, args, row, daemon, gate) for daemon in DAEMONS]
-            named.append((row.name, functools.partial(_judge, args, row, start(), start)))
+    chosen = [row for row in table
+              if (args.only in row.name if args.only else args.full or row.short)]
+    for version in {row.reference for row in chosen} & set(release.COMMITS):
+        release.beside(args, version)  # a build would disturb the plays
+    for row in chosen:
+        def start(row=row):
+            return [pool.submit(_launch, args, row, daemon, gate)
+                    for daemon in (row.reference, "Coronet")]
+        named.append((row.name, functools.partial(_judge, args, row, start(), start)))
     try:
         checks.run_parts(named, args.only)
     finally:

@@ -34,7 +34,10 @@ CASES = [
     Row("case: last_man_standing, two paths break", faults.broken_paths((1, 2), (3, 4)), 4,
         LAST_MAN, must_drop=2, short=True),
     Row("case: a program joins after a crash loop", faults.crash_loop(3), short=True),
+    Row("case: with consensus, a port fails for 4.5 s of every 8", faults.outage((2,), 4.5, 6, 3.5),
+        totem={"consensus": 4380}, short=True),
     Row("case: one node gets a longer token", faults.new_setting(3, token=30000), short=True),
+    Row("case: one node is unplugged for 10 s", faults.outage((3,), 10), short=True),
     Row("case: all pause, and wake a second apart", faults.pause((1, 2, 3), 5, 1), short=True),
     Row("case: one node pauses for a snapshot", faults.pause((2,), 5), short=True),
     Row("case: the switch passes nothing for 3.3 s", faults.outage((1, 2, 3), 3.3), short=True),
@@ -42,6 +45,7 @@ CASES = [
     Row("case: the first node gets a longer token", faults.new_setting(1, token=30000)),
     Row("case: one node pauses again and again", faults.pause((2,), 4, 2, times=6)),
     Row("case: one cable fails again and again", faults.outage((2,), 3.3, times=5)),
+    Row("case: a port fails for 2.5 s of every 4", faults.outage((2,), 2.5, 15, 1.5)),
     Row("case: one path breaks", faults.broken_paths((1, 2)), must_drop=1),
     Row("case: a path breaks that the token does not take", faults.broken_paths((1, 3)), 4),
     Row("case: such a path is lossy", faults.lossy_path(1, 3, 70), 4),
@@ -71,6 +75,13 @@ def by_size():
                           faults.outage(nodes, seconds), n)
 
 
+def by_step():
+    for n in (3, 5):
+        for step in faults.STEPS:
+            yield Row(f"steps, {n} nodes: cut off in {step} s", faults.cut_in_steps(n, step), n,
+                      shows="dropped")
+
+
 def by_option():
     for option, n, quorum in OPTIONS:
         every, half = range(1, n + 1), range(1, n // 2 + 1)
@@ -85,22 +96,33 @@ def by_option():
 
 
 def planted_harms():
-    """The measures find each harm in a small history, and none in a passing loss of quorum."""
+    """The measures find each harm in a small history, and none in a harmless one."""
     def found(*later, killed=()):
         events = [event for node, text in enumerate(later, 1)
                   for event in harms.parse(node, f"0 quorum 1 4 1 2\n{text}\n")]
         return harms.worse(harms.measure(events, 1, 9, set(killed)), {})
 
-    alone = "2 quorum 1 8 1"
-    expect_equal("a passing loss", found("2 quorum 0 4 1 2\n5 quorum 1 4 1 2"), [])
+    alone, told = "2 quorum 1 8 1", "told no quorum"
+    expect_equal("a passing loss", found("2 quorum 0 4 1 2\n5 quorum 1 4 1 2"), [told])
+    expect_equal("a restart", found(alone, "2 ended\n3 quorum 0 8 2", killed=[2]), [])
     expect_equal("a kill", found(alone, "2 ended", killed=[2]), [])
-    expect_equal("a split", found("2 quorum 0 8 1"), ["split"])
-    expect_equal("a late quorum", found("2 quorum 0 8 1\n3 quorum 1 8 1"), ["split", "dropped"])
+    expect_equal("a split", found("2 quorum 0 8 1"), ["split", told])
+    expect_equal("a late quorum", found("2 quorum 0 8 1\n3 quorum 1 8 1"),
+                 ["split", "dropped", told])
     expect_equal("a split brain", found(alone, "2 quorum 1 8 2"),
                  ["split", "dropped", "two quorums [s]"])
+    for end, wanted in (("3 stopped", []), ("3 off", []), ("5 off", ["ran twice"]),
+                        ("3 ended", ["ran twice"]), ("3 paused", ["ran twice"])):
+        expect_equal(f"a takeover at 4, with `{end}`", found(f"0 started\n{end}", "4 started"),
+                     wanted)
+    log = "".join(f"Jan  2 03:04:05.678 {priority:7} [TOTEM ] The word crit is no priority.\n"
+                  for priority in ("notice", "crit", "error", "emerg"))
+    expect_equal("critical lines", harms.critical_lines(log), 2)
+    for harm in ("critical lines", "rebooted", "killed as hung"):
+        expect_equal(harm, [harms.worse({harm: n}, {harm: 1}) for n in (1, 2)], [[], [harm]])
 
 
 if __name__ == "__main__":
-    rows.run(vsrun.arguments(__doc__), [*CASES, *by_option(), *by_size()], at_once=20,
+    rows.run(vsrun.arguments(__doc__), [*CASES, *by_step(), *by_option(), *by_size()], at_once=20,
              programs=("corosync-qdevice", "corosync-qnetd"),
              parts=[("planted harms", planted_harms)])

@@ -15,6 +15,9 @@ Row = functools.partial(rows.Row, hosts=fenced.Pacemaker)
 
 
 def table():
+    # The last crash earns a hold-down of 48 s. pacemakerd waits about 25 s for a daemon.
+    yield Row("Pacemaker starts on a node that is held down", faults.crash_loop(3, 7, 0), late=(3,),
+              totem={"patience": "short"})
     for name, n, quorum in (("3 nodes", 3, ""), ("two_node", 2, "two_node: 1"),
                             ("auto_tie_breaker", 4, TIE_BREAKER), ("device", 2, device("ffsplit"))):
         every = range(1, n + 1)

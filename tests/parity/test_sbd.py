@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Under watchdog-only sbd no resource runs twice, and no more hosts reboot than on Corosync.
+
+The stages of an upgrade are compared with the release alone.
+"""
+
+import harness  # noqa: F401
+import faults
+import fenced
+import rows
+import sbd
+import vsrun
+from rows import Row
+
+# By then the host that is cut off has rebooted, and its resource runs elsewhere [s].
+TAKEOVER = 30
+# The nodes that still run the release. Node 3 is cut off, first from node 1.
+STAGES = ((3,), (1, 2), (1,), (2, 3))
+
+
+def cut(name, n, step, hosts=sbd.Sbd, **more):
+    how = f"a cut in steps of {step} s" if step else "a plain cut"
+    return Row(f"{name}: {how}", faults.cut_in_steps(n, step, TAKEOVER), n, hosts=hosts,
+               shows="rebooted", **more)
+
+
+def table():
+    for hosts in (sbd.Suicide, sbd.Sbd):
+        yield Row(f"{hosts.policy}, 3 nodes: the switch passes nothing for 3.3 s",
+                  faults.outage((1, 2, 3), 3.3), hosts=hosts, short=hosts is sbd.Suicide)
+    for n in (3, 5):
+        for step in faults.STEPS:
+            yield cut(f"stop, {n} nodes", n, step, short=(n, step) == (3, 7.5))
+        for step in (0, 7.5):
+            yield cut(f"suicide, {n} nodes", n, step, sbd.Suicide)
+    # Each release with a step that ends shortly before its patience.
+    for version, step in (("0.4.0", 2.5), ("0.5.0", 7.5)):
+        for old in STAGES:
+            for seconds in (0, step):
+                yield cut(f"upgrade, {version} on {' and '.join(map(str, old))}", 3, seconds,
+                          reference=version, not_upgraded=old)
+
+
+if __name__ == "__main__":
+    args = vsrun.arguments(__doc__)
+    fenced.need_root()
+    rows.run(args, list(table()), at_once=4, programs=("pacemakerd", "crm_mon", "sbd"))

@@ -45,6 +45,7 @@ local f = reader.fields("coronet.detector", "Failure detector", {
         {0x20, "has_patience", "Its patience follows"},
         {0xc0, "rival", "Hears a second quorum"}}},
     patience = {"uint32", "Patience with a silent member [ms]"},
+    grants_patience = {"uint8", "Its leases last as long as that"},
     quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
@@ -174,6 +175,9 @@ local function heartbeat(r, tree, packet, header)
         if has(more_flags, PATIENCE) then
             start = r.pos
             r:add_since(start, tree, f.patience, leb128(r))
+            if r:left() > 0 then
+                r:add(tree, f.grants_patience)
+            end
         end
     end
 end

@@ -143,7 +143,9 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	d->conf = *conf;
 	head->votes = d->rule.needed != 0 ? d->rule.own_votes : conf->votes;
 	head->patience_ms = (uint32_t)(conf->patience_ns / CN_MS(1));
+	head->grants_patience = conf->patience_ns != 0;
 	d->silence_ns = cn_timeouts_silence(d);
+	d->lease_ns = d->lease_ns != 0 ? d->lease_ns : d->silence_ns;
 	head->config_version = conf->config_version;
 	memcpy(head->digest, conf->digest, sizeof head->digest);
 	d->proposal_untaken = true;
@@ -311,6 +313,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	cn_arrivals_judge(d, now);
 	cn_regroup_judge(d, now);
 	cn_propose(d, now);
+	cn_lease_follow_patience(d, now);
 	cn_listen_review(d, now);
 	if (d->proposal_untaken && !proposal_untaken) {
 		cn_probe_update(d, now); /* the ring's frames must fit the paths of the proposal */

@@ -107,6 +107,7 @@ struct cn_detector {
 	bool misses_multicast;         /**< at the last periodic heartbeat */
 	bool left;                     /**< the daemon stops, and sends nothing more */
 	cn_ns silence_ns;              /**< a node that is not heard for so long is lost */
+	cn_ns lease_ns;                /**< we hold no lease for longer */
 	cn_ns stay_ns;                 /**< of the proposal that was last taken */
 	cn_ns due_at;                  /**< of cn_detector_on_time() */
 	cn_ns refresh_at;              /**< a silence, hold-down, lease or grace period ends */

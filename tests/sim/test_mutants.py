@@ -80,6 +80,8 @@ MUTANTS = {
     "paused_leases_kept": "Q1",
     "long_lease_kept": "Q1",
     "proposal_shortens_grant": "Q1",
+    "proposal_keeps_lease": "Q1",
+    "short_grant_held_long": "Q1",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

@@ -370,13 +370,6 @@ int cn_cmd_enable(int argc, char **argv)
 		return CN_CMD_FAILED;
 	}
 	rc = enable(root, force);
-	if (rc == CN_CMD_OK && is_live(root)) {
-		(void)puts(
-			"note: a node reports no quorum once an outage lasts totem.token.\n"
-			"note: token_coefficient and consensus keep it as long as Corosync does,\n"
-			"note: but sbd then needs a longer stonith-watchdog-timeout.\n"
-			"note: `coronet doctor` prints the two lines and that time.");
-	}
 	return rc != CN_CMD_OK || !is_live(root) ? rc : reload("systemctl start coronetd");
 }
 

@@ -7,6 +7,7 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -33,9 +34,70 @@ static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other,
 
 /* The holder. */
 
-static cn_ns lease_length(const struct cn_detector *d)
+/** @return for how long a node waits for the holder of its lease, at least */
+static cn_ns sure_grant(const struct cn_detector *d, uint32_t idx, cn_ns patience)
 {
-	return d->silence_ns - cn_detector_tick(d);
+	return d->node[idx].head.grants_patience ? patience
+						 : cn_ns_min(patience, d->conf.short_patience_ns);
+}
+
+/** An outsider may have less patience than our ring. */
+static cn_ns longest_lease(const struct cn_detector *d, uint32_t idx)
+{
+	return cn_ns_min(d->lease_ns, cn_timeouts_patience_of(d, idx));
+}
+
+/** @return what is left of a lease when its holder begins to ask for a renewal */
+static cn_ns asking_time(const struct cn_detector *d, uint32_t idx)
+{
+	return cn_ns_min(longest_lease(d, idx), d->conf.short_patience_ns) / 2;
+}
+
+/** @return when the first of the members may give us up. A path is left out once the ring has
+ * outlasted its silence. */
+static cn_ns first_loss_at(const struct cn_detector *d, cn_ns now)
+{
+	cn_ns first = CN_NEVER;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_ns renewed_at = d->node[i].lease.renewed_at;
+		cn_ns at = renewed_at + d->conf.interval_ns + d->silence_ns;
+
+		if (i != d->me && d->node[i].member &&
+			(renewed_at == 0 || now < at + d->conf.short_patience_ns)) {
+			first = cn_ns_min(first, renewed_at != 0 ? at : 0);
+		}
+	}
+	return first;
+}
+
+/** SHORT_GRANT: release 0.5.0 waits for the short patience only, once a member has given us up.
+ * @return the end of a lease that is renewed now */
+static cn_ns renewed_until(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	cn_ns longest = longest_lease(d, idx);
+	cn_ns sure = sure_grant(d, idx, longest);
+	cn_ns until = now + longest;
+
+	if (sure < longest && !CN_MUTANT(short_grant_held_long)) {
+		until = cn_ns_min(until, CN_MAX(now + sure, first_loss_at(d, now)));
+	}
+	return until - cn_detector_tick(d);
+}
+
+/* SHORTENING */
+void cn_lease_follow_patience(struct cn_detector *d, cn_ns now)
+{
+	cn_ns before = d->lease_ns;
+
+	d->lease_ns = cn_timeouts_lease(d);
+	for (uint32_t i = 0; i < d->n && d->lease_ns < before && !CN_MUTANT(long_lease_kept); i++) {
+		struct cn_lease *lease = &d->node[i].lease;
+
+		lease->held_until =
+			cn_ns_min(lease->held_until, now + d->lease_ns - cn_detector_tick(d));
+		d->refresh_at = now;
+	}
 }
 
 /** CROSSING: ignores agreements that the peer sent before it saw our waiver. Assumes a round trip
@@ -63,7 +125,6 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
-	cn_ns until = now + lease_length(d);
 	bool overdue =
 		cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews);
 	bool claimed =
@@ -88,14 +149,18 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
 	lease->hold = claimed || ends_waiver(d, idx) ? CN_HOLD_COUNTED : lease->hold;
-	lease->held_until = CN_MAX(lease->held_until, until);
+	lease->renewed_at = now;
+	lease->held_until = CN_MAX(lease->held_until, renewed_until(d, idx, now));
 }
 
 /* RUNNING_TIME: a pause is no evidence against the peers. */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(pause_ends_leases); i++) {
-		d->node[i].lease.held_until += d->node[i].lease.held_until != 0 ? pause : 0;
+		struct cn_lease *lease = &d->node[i].lease;
+
+		lease->held_until += lease->held_until != 0 ? pause : 0;
+		lease->renewed_at += lease->renewed_at != 0 ? pause : 0;
 	}
 }
 
@@ -130,7 +195,7 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
 		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
 	}
-	return (node->lease.held_until <= now + d->silence_ns / 2 && !CN_MUTANT(lease_unasked)) ||
+	return (node->lease.held_until <= now + asking_time(d, idx) && !CN_MUTANT(lease_unasked)) ||
 	       (unbacked && node->lease.hold != CN_HOLD_COUNTED);
 }
 
@@ -168,15 +233,6 @@ static bool has_spares(const struct cn_detector *d, cn_ns now)
 	return d->rule.quorate && cn_foresee_quorum(d, &others) != CN_FORESEE_NO;
 }
 
-/** SHORTENING: the patience may have fallen since the renewal. @return when the lease ends */
-static cn_ns shorten(const struct cn_detector *d, struct cn_lease *lease, cn_ns now)
-{
-	if (!CN_MUTANT(long_lease_kept)) {
-		lease->held_until = cn_ns_min(lease->held_until, now + lease_length(d));
-	}
-	return lease->held_until;
-}
-
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
 void cn_lease_expire(struct cn_detector *d, cn_ns now)
 {
@@ -187,7 +243,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 
 	d->renew_at = CN_NEVER;
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_ns until = shorten(d, &d->node[i].lease, now);
+		cn_ns until = d->node[i].lease.held_until;
 		bool valid = cn_detector_awaits(d, until, now);
 		bool abandoned = spares && is_abandoned(d, i, now);
 		bool backs = d->node[i].member &&
@@ -197,7 +253,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&ended, i, abandoned || (!valid && until != 0));
 		if (valid) {
 			d->renew_at =
-				cn_ns_min(d->renew_at, until - cn_ns_min(until, d->silence_ns / 2));
+				cn_ns_min(d->renew_at, until - cn_ns_min(until, asking_time(d, i)));
 		}
 	}
 	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&
@@ -390,7 +446,8 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
 			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
-			lease->granted_until = d->node[i].heartbeat_at + d->silence_ns;
+			lease->granted_until =
+				d->node[i].heartbeat_at + sure_grant(d, d->me, d->silence_ns);
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
 		cn_node_set_put(ret_holders, i,

@@ -45,9 +45,10 @@ struct cn_lease {
 	enum cn_grant grant;
 	enum cn_hold hold;
 	cn_ns granted_until, held_until;
-	cn_ns waived_at; /**< of our last heartbeat that did not count on the peer */
-	bool unanswered; /**< the outsider left our claim open, so no member is refused for it */
-	bool failed;     /**< Totem marked the peer failed, and our ring now lacks the votes */
+	cn_ns renewed_at; /**< of the lease that we hold */
+	cn_ns waived_at;  /**< of our last heartbeat that did not count on the peer */
+	bool unanswered;  /**< the outsider left our claim open, so no member is refused for it */
+	bool failed;      /**< Totem marked the peer failed, and our ring now lacks the votes */
 };
 
 /** The node's newest heartbeat is in the matrix. @role owner */
@@ -65,6 +66,9 @@ void cn_lease_resume(struct cn_detector *d, cn_ns pause);
 /** @return true if the node is to be asked for a heartbeat, as our lease runs out or is
  * missing. @role owner */
 bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns now);
+
+/** After a new proposal: updates `lease_ns`, and shortens our leases to it. O(n). @role owner */
+void cn_lease_follow_patience(struct cn_detector *d, cn_ns now);
 
 /** Sets CN_PATH_EXPIRED in our row, and `renew_at`. O(n). @role owner */
 void cn_lease_expire(struct cn_detector *d, cn_ns now);

@@ -16,8 +16,10 @@
 #define TRAILER_SUSPENDED      0x4u
 #define TRAILER_CAN_YIELD      0x8u
 #define TRAILER_RING_CLAIMS    0x10u
-#define TRAILER_PATIENCE       0x20u /**< `patience_ms` ends the trailer */
+#define TRAILER_PATIENCE       0x20u /**< `patience_ms` follows */
 #define TRAILER_RIVAL_SHIFT    6u
+/** In a byte behind `patience_ms`, at which release 0.5.0 ends. */
+#define TRAILER_GRANTS_PATIENCE 0x1u
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
 static uint64_t read_leb128(struct cn_rd *r)
@@ -136,6 +138,8 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 	}
 	m->head.list_hash = has_list_hash(&m->head) ? cn_rd_u32(r) : 0;
 	m->head.patience_ms = (flags & TRAILER_PATIENCE) != 0 ? (uint32_t)read_leb128(r) : 0;
+	m->head.grants_patience = m->head.patience_ms != 0 && cn_rd_left(r) != 0 &&
+				  (cn_rd_u8(r) & TRAILER_GRANTS_PATIENCE) != 0;
 	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
 }
 
@@ -174,6 +178,7 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 	if (m->head.patience_ms != 0) {
 		write_leb128(w, m->head.patience_ms);
+		cn_wr_u8(w, m->head.grants_patience ? TRAILER_GRANTS_PATIENCE : 0);
 	}
 }
 
@@ -317,6 +322,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 	ret->head.quorum_seq = 0;
 	ret->head.needed = 0;
 	ret->head.patience_ms = 0;
+	ret->head.grants_patience = false;
 	take_trailer_flags(&ret->head, 0);
 	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;

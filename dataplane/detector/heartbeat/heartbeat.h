@@ -33,7 +33,7 @@ enum cn_detector_mark {
 /** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
 #define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (126u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
+#define CN_HEARTBEAT_MAX (127u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 
@@ -118,6 +118,7 @@ struct cn_heartbeat_head {
 	bool ring_claims;     /**< a member tells its clients that this ring has quorum */
 	enum cn_rival rival;  /**< the strongest that it hears itself */
 	uint32_t patience_ms; /**< for which its settings keep a silent member */
+	bool grants_patience; /**< its leases last as long; not from release 0.5.0 */
 };
 
 /** @return true if the sender tells its clients that it has quorum. @role any */

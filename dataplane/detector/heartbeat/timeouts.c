@@ -11,31 +11,47 @@
 /** Well below the shortest time for which Totem waits for a token. */
 #define HOLD_MIXED CN_MS(25)
 
+cn_ns cn_timeouts_patience_of(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_detector_node *node = &d->node[idx];
+	cn_ns least = cn_ns_min(d->conf.short_patience_ns, INTERVALS_MIN * d->conf.interval_ns);
+
+	/* Up to release 0.4.0 a node has the short patience, and announces nothing. */
+	if (node->kind == CN_KIND_CLASSIC || node->head.patience_ms == 0) {
+		return d->conf.short_patience_ns;
+	}
+	return CN_MAX(CN_MS(node->head.patience_ms), least);
+}
+
 /* MEMBERS_ONLY: a holder of our lease need not know of the nodes that we propose. */
 cn_ns cn_timeouts_silence(const struct cn_detector *d)
 {
-	const cn_ns unannounced = d->conf.short_patience_ns;
-	cn_ns least = cn_ns_min(unannounced, INTERVALS_MIN * d->conf.interval_ns);
 	cn_ns silence = d->conf.patience_ns;
 
 	/* A member that our node list lacks announces nothing to us. */
 	if (silence == 0 || d->has_unconfigured_members) {
-		return unannounced;
+		return d->conf.short_patience_ns;
 	}
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(patient_alone); i++) {
-		const struct cn_detector_node *node = &d->node[i];
-
-		if (i == d->me || !node->member) {
+		if (i == d->me || !d->node[i].member) {
 			continue;
 		}
-		/* Up to release 0.4.0 a node has the short patience, and announces nothing. */
-		if (node->kind != CN_KIND_WATCHED || node->head.patience_ms == 0) {
-			silence = cn_ns_min(silence, unannounced);
-		} else {
-			silence = cn_ns_min(silence, CN_MS(node->head.patience_ms));
+		silence = cn_ns_min(silence, cn_timeouts_patience_of(d, i));
+	}
+	return silence;
+}
+
+/* Others may install the proposed ring before we do, and its patience then ends our leases. */
+cn_ns cn_timeouts_lease(const struct cn_detector *d)
+{
+	cn_ns lease = cn_timeouts_silence(d);
+
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(proposal_keeps_lease); i++) {
+		if (i != d->me && d->node[i].chosen) {
+			lease = cn_ns_min(lease, cn_timeouts_patience_of(d, i));
 		}
 	}
-	return CN_MAX(silence, least);
+	return lease;
 }
 
 cn_ns cn_detector_hold_limit(const struct cn_detector *d)

@@ -9,8 +9,14 @@
 
 #include "dataplane/detector/detector_state.h"
 
-/** @return for how long our ring keeps a silent node, and a lease lasts. O(n). @role owner */
+/** @return for how long a peer's own settings keep a silent node. @role owner */
+cn_ns cn_timeouts_patience_of(const struct cn_detector *d, uint32_t idx);
+
+/** @return for how long our ring keeps a silent node, and grants a lease. O(n). @role owner */
 cn_ns cn_timeouts_silence(const struct cn_detector *d);
+
+/** @return for how long we hold a lease at most: the proposed nodes count too. O(n). @role owner */
+cn_ns cn_timeouts_lease(const struct cn_detector *d);
 
 /** @return true if our own settings have Corosync's patience. Unlike the ring's patience, this does
  * not change with the members. @role owner */

@@ -133,6 +133,35 @@ static void play_impatient_successor(struct cn_untidy *u)
 	isolate(u, NODE_1, 2 * o->patience);
 }
 
+/** The ring with node 3 is installed by one of the others only, and that one's patience falls. */
+static void play_patience_falls_apart(struct cn_untidy *u)
+{
+	const struct cn_detector *d[] = {detector(u, NODE_1), detector(u, NODE_2)};
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_3, o->silence);
+	pass(u, o->silence);
+	u->end += o->silence;
+	AWAIT(u, d[NODE_1]->node[NODE_3].member || d[NODE_2]->node[NODE_3].member);
+	isolate(u, d[NODE_1]->node[NODE_3].member ? NODE_2 : NODE_1, 2 * o->patience);
+}
+
+/** Nodes 1 and 2 grant their leases as release 0.5.0 does. An outage costs node 3 nothing, and a
+ * cut in steps ends its quorum in time. */
+static void play_short_grants(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	detector(u, NODE_1)->node[NODE_1].head.grants_patience = false;
+	detector(u, NODE_2)->node[NODE_2].head.grants_patience = false;
+	pass(u, o->patience);
+	u->together = u->keepers = all_nodes(u);
+	fail_switch(u, 2 * o->silence);
+	pass(u, 3 * o->silence);
+	u->together = u->keepers = 0;
+	play_patient_steps(u);
+}
+
 /** Node 3 is unplugged, and hears the others' quorum while they hold it down. */
 static void play_replugged(struct cn_untidy *u)
 {
@@ -267,6 +296,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(patience_falls, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(impatient_successor, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(replugged, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(patience_falls_apart, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
+	CN_PLAY(short_grants, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

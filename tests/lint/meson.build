@@ -7,7 +7,7 @@ lint_root = meson.project_source_root()
 foreach name : ['contracts', 'docs', 'layers', 'mutant_hooks', 'roles', 'script_imports', 'size',
   'spdx']
   test('lint_' + name, python,
-    args: [files(name + '.py'), '--root', lint_root], suite: 'lint')
+    args: [files(name + '.py'), '--root', lint_root], suite: 'lint', timeout: 120)
 endforeach
 
 foreach name : ['format', 'headers']

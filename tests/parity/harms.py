@@ -33,9 +33,13 @@ def parse(node, text):
             for time, kind, *numbers in map(str.split, text.split("\n")[:-1])]
 
 
-def critical_lines(log):
-    """How many lines of a daemon's log have the priority `crit`, or a higher one."""
-    return len(re.findall(r"^\w+ +\d+ [\d:.]+ (?:crit|alert|emerg) ", log, re.M))
+def critical_lines(log, figures):
+    """How many lines of a daemon's log have the priority `crit`, or a higher one.
+
+    The report of a split brain is no harm if the clients' figures confirm it."""
+    confirmed = figures.get("two quorums [s]", 0) > HARMS["two quorums [s]"]
+    return sum(not (confirmed and "Split brain:" in text)
+               for text in re.findall(r"^\w+ +\d+ [\d:.]+ (?:crit|alert|emerg) (.*)", log, re.M))
 
 
 def measure(events, begin, end, killed):

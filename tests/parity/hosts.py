@@ -243,9 +243,9 @@ class Hosts:
             self.sleep(0.5)
         expect(self.running or self.rebooted, "no node is left")
         told = [event for node in self.nodes for event in self.events(node, "quorum")]
+        measured = harms.measure(self.history(), begin, time.time(), self.killed)
+        logs = "".join(self.output(node, "daemon").read_text() for node in self.nodes)
         return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
                 "rebooted": len(self.rebooted),
-                "critical lines": sum(harms.critical_lines(self.output(node, "daemon").read_text())
-                                      for node in self.nodes),
-                "settled after [s]": max(max(event.time for event in told) - over, 0),
-                **harms.measure(self.history(), begin, time.time(), self.killed)}
+                "critical lines": harms.critical_lines(logs, measured),
+                "settled after [s]": max(max(event.time for event in told) - over, 0), **measured}

@@ -117,7 +117,9 @@ def planted_harms():
                      wanted)
     log = "".join(f"Jan  2 03:04:05.678 {priority:7} [TOTEM ] The word crit is no priority.\n"
                   for priority in ("notice", "crit", "error", "emerg"))
-    expect_equal("critical lines", harms.critical_lines(log), 2)
+    log += "Jan  2 03:04:05.678 crit    [TOTEM ] Split brain: node 1 reports a second quorum\n"
+    expect_equal("critical lines, by the time of two quorums",
+                 [harms.critical_lines(log, {"two quorums [s]": s}) for s in (0, 1, 2)], [3, 3, 2])
     for harm in ("critical lines", "rebooted", "killed as hung"):
         expect_equal(harm, [harms.worse({harm: n}, {harm: 1}) for n in (1, 2)], [[], [harm]])
 

@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import socket
 import subprocess
 import tempfile
 
@@ -57,6 +58,11 @@ class Host:
         with open(self.log, encoding="utf-8") as f:
             return f.read()
 
+    def listens(self):
+        """Whether a client can connect. The socket's file exists a moment earlier."""
+        with socket.socket(socket.AF_UNIX) as client:
+            return client.connect_ex(f"{self.run_dir}/ipc.sock") == 0
+
     @contextlib.contextmanager
     def daemon(self, *options, name=None, **env):
         """Runs the daemon, from when it serves clients."""
@@ -64,8 +70,7 @@ class Host:
             proc = subprocess.Popen([name or self.argv[0], *self.argv[1:], "-f", *options],
                                     executable=self.argv[0], env={**self.env, **env}, stderr=log)
         try:
-            vsrun.wait_for(lambda: proc.poll() is not None or
-                           os.path.exists(f"{self.run_dir}/ipc.sock"), 60, self.logged)
+            vsrun.wait_for(lambda: proc.poll() is not None or self.listens(), 60, self.logged)
             expect(proc.poll() is None, f"the daemon has ended: {self.logged()}")
             yield proc
         finally:

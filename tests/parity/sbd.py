@@ -22,8 +22,9 @@ class Sbd(Pacemaker):
 
     policy = "stop"
     devices = ""
-    # sbd would otherwise sync all disks of the machine, and leave the test's control group.
-    variables = ("SBD_WATCHDOG_TIMEOUT=5", "SBD_WATCHDOG_DEV=/dev/null", "SBD_PACEMAKER=yes",
+    # sbd's own timer fires a second after its timeout, so 4 reboots when a device of 5 s would.
+    # The last two keep sbd from syncing all disks, and from leaving the test's control group.
+    variables = ("SBD_WATCHDOG_TIMEOUT=4", "SBD_WATCHDOG_DEV=/dev/null", "SBD_PACEMAKER=yes",
                  "SBD_SYNC_RESOURCE_STARTUP=yes", "SBD_TIMEOUT_ACTION=noflush,reboot",
                  "SBD_MOVE_TO_ROOT_CGROUP=no")
 

@@ -82,6 +82,7 @@ MUTANTS = {
     "proposal_shortens_grant": "Q1",
     "proposal_keeps_lease": "Q1",
     "short_grant_held_long": "Q1",
+    "long_lease_asked_late": "Q4",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

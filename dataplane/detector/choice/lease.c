@@ -47,10 +47,17 @@ static cn_ns longest_lease(const struct cn_detector *d, uint32_t idx)
 	return cn_ns_min(d->lease_ns, cn_timeouts_patience_of(d, idx));
 }
 
-/** @return what is left of a lease when its holder begins to ask for a renewal */
-static cn_ns asking_time(const struct cn_detector *d, uint32_t idx)
+/** A long lease is asked for as soon as a short one. On a path that loses nearly everything, the
+ * answers keep the gaps short enough to count as loss, and not as outages.
+ * @return when the holder begins to ask for a renewal */
+static cn_ns asks_at(const struct cn_detector *d, uint32_t idx)
 {
-	return cn_ns_min(longest_lease(d, idx), d->conf.short_patience_ns) / 2;
+	cn_ns length = longest_lease(d, idx);
+
+	if (!CN_MUTANT(long_lease_asked_late)) {
+		length = cn_ns_min(length, d->conf.short_patience_ns);
+	}
+	return d->node[idx].lease.renewed_at + length - length / 2 - cn_detector_tick(d);
 }
 
 /** @return when the first of the members may give us up. A path is left out once the ring has
@@ -195,7 +202,7 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
 		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
 	}
-	return (node->lease.held_until <= now + asking_time(d, idx) && !CN_MUTANT(lease_unasked)) ||
+	return (now >= asks_at(d, idx) && !CN_MUTANT(lease_unasked)) ||
 	       (unbacked && node->lease.hold != CN_HOLD_COUNTED);
 }
 
@@ -252,8 +259,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&leased, i, i == d->me || (valid && !abandoned && backs));
 		cn_node_set_put(&ended, i, abandoned || (!valid && until != 0));
 		if (valid) {
-			d->renew_at =
-				cn_ns_min(d->renew_at, until - cn_ns_min(until, asking_time(d, i)));
+			d->renew_at = cn_ns_min(d->renew_at, asks_at(d, i));
 		}
 	}
 	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&

@@ -162,6 +162,20 @@ static void play_short_grants(struct cn_untidy *u)
 	play_patient_steps(u);
 }
 
+/** Node 3 loses nearly all packets. That must count as loss, and not as a series of outages. */
+static void play_nearly_cut_off(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t i = NODE_1; i <= NODE_2; i++) {
+		cn_untidy_lose(u, NODE_3, i, 92, 3 * o->patience);
+	}
+	pass(u, 2 * o->patience);
+	if (u->votes.voter[NODE_1].members == all_nodes(u)) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 3 is not left out");
+	}
+}
+
 /** Node 3 is unplugged, and hears the others' quorum while they hold it down. */
 static void play_replugged(struct cn_untidy *u)
 {
@@ -298,6 +312,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(replugged, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(patience_falls_apart, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(short_grants, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(nearly_cut_off, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

@@ -9,6 +9,7 @@ path is the real one.
 """
 
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -357,7 +358,7 @@ def install(args):
         daemon = subprocess.Popen([tree.bin["coronetd"], "-f", "-c", conf], env=env, stderr=f,
                                   stdout=f)
     until = time.monotonic() + 60
-    while not os.path.exists(os.path.join(folder, "run", "ipc.sock")):
+    while "ready to provide service" not in pathlib.Path(log).read_text(encoding="utf-8"):
         if time.monotonic() > until or daemon.poll() is not None:
             break
         time.sleep(0.05)

@@ -83,6 +83,8 @@ MUTANTS = {
     "proposal_keeps_lease": "Q1",
     "short_grant_held_long": "Q1",
     "long_lease_asked_late": "Q4",
+    "woken_held": "Q2",
+    "woken_leaves": "Q2",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

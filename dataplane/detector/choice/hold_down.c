@@ -152,6 +152,14 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 	}
 }
 
+/** Corosync merges a node that wakes after it was dropped before that node reports a loss of
+ * quorum. Held down, it would have to form a ring of its own. */
+static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return cn_detector_is_patient(d) && node->head.paused_ms != 0 &&
+	       cn_lease_is_left_behind(node) && !CN_MUTANT(woken_held);
+}
+
 cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_hold_down *h = &d->node[idx].hold_down;
@@ -162,7 +170,8 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		return 0;
 	}
 	/* A hold-down is a partition, and must not give the held nodes a quorum of their own. */
-	if (d->rule.contested && !CN_MUTANT(contender_held)) {
+	if ((d->rule.contested && !CN_MUTANT(contender_held)) ||
+		rejoins_at_once(d, &d->node[idx])) {
 		return h->retry_at;
 	}
 	/* Without a provider both sides have quorum, and must not stay apart for long. A patient

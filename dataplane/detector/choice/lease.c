@@ -375,9 +375,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 
 /* The grantor. */
 
-/** Has the peer installed no ring since we left it out? It then takes us for a member. A
- * restarted daemon that has no ring yet does not. */
-static bool is_left_behind(const struct cn_detector_node *node)
+bool cn_lease_is_left_behind(const struct cn_detector_node *node)
 {
 	return !node->member && node->left_seq != 0 && node->head.ring.seq <= node->left_seq &&
 	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
@@ -387,7 +385,7 @@ static bool is_left_behind(const struct cn_detector_node *node)
  * Release 0.3.0 does not say the latter, but a peer that is left behind must be taken to. */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	if (is_left_behind(node)) {
+	if (cn_lease_is_left_behind(node)) {
 		return d->rule.quorate ||
 		       (node->left_seq < node->outvoted_seq && !CN_MUTANT(outvoted_renewed));
 	}
@@ -444,8 +442,8 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 	cn_assert(cn_node_set_has(proposal, d->me));
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
-		bool member = d->node[i].member ||
-			      (is_left_behind(&d->node[i]) && !CN_MUTANT(old_member_forgotten));
+		bool member = d->node[i].member || (cn_lease_is_left_behind(&d->node[i]) &&
+							   !CN_MUTANT(old_member_forgotten));
 		bool open = counts_on(d, d->me, i, member);
 		bool may_claim = d->node[i].head.reports_quorum && !CN_MUTANT(claim_not_awaited) &&
 				 !CN_MUTANT(old_member_forgotten);

@@ -19,6 +19,7 @@
 #include "rings/base/time.h"
 
 struct cn_detector;
+struct cn_detector_node;
 
 /** Whether leases back this node's quorum. */
 enum cn_standing {
@@ -78,6 +79,10 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now);
 
 /** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members);
+
+/** @return true if the peer has installed no ring since we left it out, and so takes us for a
+ * member. A restarted daemon that has no ring yet does not. @role owner */
+bool cn_lease_is_left_behind(const struct cn_detector_node *node);
 
 /** @return true if a holder has quorum, and we go on renewing its lease. @role owner */
 bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx);

@@ -6,6 +6,7 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
 static struct cn_node_set wanted_ring(struct cn_detector *d)
@@ -25,6 +26,21 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 	return wanted;
 }
 
+/** Have members gone on to a quorum without us during our pause? Nobody waits for our ring then,
+ * and a patient ring takes us back once all its members have heard us (hold_down.c). That may take
+ * the grace period of our leases. */
+static bool expects_to_rejoin(const struct cn_detector *d)
+{
+	const struct cn_heartbeat_head *ours = &d->node[d->me].head;
+	bool outvoted = false;
+
+	for (uint32_t i = 0; i < d->n && ours->paused_ms != 0; i++) {
+		outvoted |= d->node[i].member && d->node[i].head.quorum_seq > ours->ring.seq;
+	}
+	return outvoted && d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
+	       !CN_MUTANT(woken_leaves);
+}
+
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has
  * quorum then proposes a ring that would keep it, until one is agreed or the node withdraws. */
 static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
@@ -35,6 +51,9 @@ static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 
 	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
 		return;
+	}
+	if (expects_to_rejoin(d)) {
+		possible = cn_detector_members(d);
 	}
 	/* A node that withdraws is back within our grace period. */
 	for (uint32_t i = 0;

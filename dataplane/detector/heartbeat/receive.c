@@ -61,6 +61,7 @@ static bool head_matters(const struct cn_heartbeat_head *was, const struct cn_he
 	       was->reports_quorum != is->reports_quorum || was->suspended != is->suspended ||
 	       was->can_yield != is->can_yield || was->ring_claims != is->ring_claims ||
 	       was->rival != is->rival || was->patience_ms != is->patience_ms ||
+	       was->paused_ms != is->paused_ms ||
 	       memcmp(was->digest, is->digest, CN_HEARTBEAT_LIST_DIGESTS * sizeof is->digest[0]) !=
 		       0;
 }

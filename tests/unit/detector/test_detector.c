@@ -355,6 +355,25 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 	}
 }
 
+/* Release 0.5.0 ends its trailer with the patience, and waits for less than that. */
+static void only_a_heartbeat_with_the_flag_grants_its_patience(void **state)
+{
+	static struct cn_heartbeat sent = {.head = {.nodeid = 2,
+						   .incarnation = 9,
+						   .flags = CN_HEARTBEAT_TRAILER,
+						   .patience_ms = 8000,
+						   .grants_patience = true}};
+	static struct cn_heartbeat got;
+	static uint8_t bytes[CN_HEARTBEAT_MAX];
+	const uint32_t len = cn_heartbeat_encode(&sent, bytes);
+
+	(void)state;
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_OK);
+	assert_true(got.head.patience_ms == 8000 && got.head.grants_patience);
+	assert_int_equal(cn_heartbeat_decode(bytes, len - 1, &got), CN_OK);
+	assert_true(got.head.patience_ms == 8000 && !got.head.grants_patience);
+}
+
 static void each_cause_of_a_drop_is_counted(void **state)
 {
 	static struct cn_heartbeat m = {.head = {.nodeid = 2, .incarnation = 9}};
@@ -536,6 +555,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_node_with_a_much_shorter_token_hears_the_others, reset, reset),
 		cmocka_unit_test_setup_teardown(a_clean_restart_ends_a_hold_down, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			only_a_heartbeat_with_the_flag_grants_its_patience, reset, reset),
 		cmocka_unit_test_setup_teardown(each_cause_of_a_drop_is_counted, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_sound_cluster_does_not_choose_again, reset, reset),

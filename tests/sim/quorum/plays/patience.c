@@ -184,6 +184,32 @@ static void play_replugged(struct cn_untidy *u)
 	u->sole_quorum = true;
 }
 
+/** Nodes pause until the others have dropped them, wake one by one, and rejoin without a ring of
+ * their own. So they do a second time. */
+static void play_long_pauses(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = all_nodes(u);
+	for (uint32_t turn = 0; turn < 2; turn++) {
+		for (uint32_t i = 0; i < o->n_nodes / 2; i++) {
+			cn_untidy_freeze(u, i, o->patience * 3 / 2 + i * 2 * o->interval);
+		}
+		pass(u, 2 * o->patience);
+	}
+}
+
+/** Node 3 wakes after it was dropped, and cannot rejoin. It must not wait for that. */
+static void play_woken_half_cut(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_freeze(u, NODE_3, o->patience * 3 / 2);
+	cut(u, NODE_1, NODE_3, 3 * o->patience);
+	pass(u, o->patience * 3 / 2 + o->interval * 3 / 2);
+	expect_quorum(u, 1u << NODE_1 | 1u << NODE_2);
+}
+
 /** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
@@ -313,6 +339,9 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(patience_falls_apart, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(short_grants, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(nearly_cut_off, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(long_pauses, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(long_pauses, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(woken_half_cut, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

@@ -98,6 +98,7 @@
 	X(durable_outdated_answers, "a log that lacks a known commit answers first") \
 	X(durable_sole_voter_hurries, "a sole voter elects before it has heard the other members") \
 	X(durable_founds_beside_known, "empty directories begin a group where one is known") \
+	X(durable_creates_beside_stalled, "a created directory does not wait for a known group") \
 	X(durable_replaced_goes_on, "a group goes on beside the one that has replaced it") \
 	X(durable_truncates_committed, "committed entries give way to a history without them") \
 	X(durable_snapshot_over_fork, "a snapshot replaces a log that is known to have diverged") \

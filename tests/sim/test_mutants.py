@@ -280,6 +280,7 @@ MUTANTS = {
     "durable_outdated_answers": "a_backup_waits_for_the_commit_that_a_node_remembers",
     "durable_sole_voter_hurries": "an_old_set_does_not_outvote_the_real_one",
     "durable_founds_beside_known": "empty_directories_found_nothing_beside_a_known_group",
+    "durable_creates_beside_stalled": "a_creation_beside_a_stalled_group_ends",
     "durable_replaced_goes_on": "a_replaced_group_ends",
     "durable_truncates_committed": "the_last_copy_is_kept",
     "durable_snapshot_over_fork": "the_last_copy_is_kept_through_restarts",

@@ -189,6 +189,19 @@ static bool may_found(const struct cn_durable *d)
 	       d->group.n_peers < d->config.replicas && !lacks_remembered_voter(d);
 }
 
+/** If the node remembers another group, silent members are likely its replicas, on stalled hosts.
+ */
+static cn_ns time_to_hear_members(const struct cn_durable *d)
+{
+	const uint64_t *remembered = d->reports.remembered.group;
+
+	return d->log.last.epoch == 0 && cn_durable_is_group(remembered) &&
+			       !cn_durable_same_group(remembered, d->log.state.group) &&
+			       !CN_MUTANT(durable_creates_beside_stalled)
+		       ? CN_TIME_HEAR_OTHER_GROUP(d)
+		       : CN_TIME_HEAR_MEMBERS(d);
+}
+
 /**
  * A log that lacks a known commit must not complete a majority before a log that has the commit is
  * among the answers. With sound disks that only orders the answers; after a disk has fallen back,
@@ -215,7 +228,7 @@ static bool may_answer(struct cn_durable *d)
 	}
 	/* A sole voter's answer decides at once, so the other members are heard first. */
 	return CN_MAX(d->reports.n, d->election.n_ballots) + 1 >= g->n_members ||
-	       cn_durable_reached(d, g->joined_at + CN_TIME_HEAR_MEMBERS(d));
+	       cn_durable_reached(d, g->joined_at + time_to_hear_members(d));
 }
 
 static void answer(struct cn_durable *d)

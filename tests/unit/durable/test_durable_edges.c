@@ -422,6 +422,33 @@ static void a_creation_beside_a_working_group_ends(void **state)
 	assert_warning(a, NONE);
 }
 
+static void a_creation_beside_a_stalled_group_ends(void **state)
+{
+	(void)state;
+	begin(3);
+	a->hangs = b->hangs = c->hangs = true;
+	cn_bed_create(d, 7);
+	start(d);
+	cn_bed_run(CN_SEC(10));
+	assert_reason(d, ELECTION);
+	a->hangs = b->hangs = c->hangs = false;
+	cn_bed_run(CN_SEC(10));
+	assert_reason(d, OTHER_GROUP);
+	assert_reason(a, NONE);
+}
+
+static void a_silent_member_only_delays_a_creation_where_a_group_was(void **state)
+{
+	(void)state;
+	begin(1);
+	wipe(a);
+	bed.n_others = 1;
+	cn_bed_create(a, 7);
+	start(a);
+	cn_bed_run(CN_SEC(16));
+	assert_reason(a, NONE);
+}
+
 /* A state that the program keeps. */
 
 static void create_from_own_state(void)
@@ -757,6 +784,8 @@ int main(int argc, char **argv)
 		TEST(a_new_group_is_no_ancestor_of_an_earlier_one),
 		TEST(members_that_keep_joining_do_not_stop_a_sole_voter),
 		TEST(a_creation_beside_a_working_group_ends),
+		TEST(a_creation_beside_a_stalled_group_ends),
+		TEST(a_silent_member_only_delays_a_creation_where_a_group_was),
 		TEST(a_creator_that_has_lost_its_state_fetches_it),
 		TEST(a_sole_voter_that_has_lost_its_stored_state_waits),
 		TEST(a_recovery_can_be_repeated_after_any_step),

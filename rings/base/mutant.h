@@ -83,6 +83,7 @@
 	X(short_grant_held_long, "a lease of release 0.5.0 is held for the whole patience") \
 	X(long_lease_asked_late, "a holder asks only after half of a long lease") \
 	X(woken_held, "a patient ring holds down a node that wakes after it was dropped") \
+	X(woken_held_again, "a woken node is held down while its merged ring is installed") \
 	X(woken_leaves, "a woken node forms its own ring before it can be taken back") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \
 	X(all_joins_wait, "every program waits out a long hold-down") \

@@ -84,6 +84,7 @@ MUTANTS = {
     "short_grant_held_long": "Q1",
     "long_lease_asked_late": "Q4",
     "woken_held": "Q2",
+    "woken_held_again": "Q2",
     "woken_leaves": "Q2",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",

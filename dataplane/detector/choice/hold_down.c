@@ -153,11 +153,13 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 }
 
 /** Corosync merges a node that wakes after it was dropped before that node reports a loss of
- * quorum. Held down, it would have to form a ring of its own. */
+ * quorum. Held down, it would have to form a ring of its own. It may install the merged ring before
+ * we do, and the others would then prefer it to us if we held it. */
 static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detector_node *node)
 {
 	return cn_detector_is_patient(d) && node->head.paused_ms != 0 &&
-	       cn_lease_is_left_behind(node) && !CN_MUTANT(woken_held);
+	       (cn_lease_is_left_behind(node) || (node->chosen && !CN_MUTANT(woken_held_again))) &&
+	       !CN_MUTANT(woken_held);
 }
 
 cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)

@@ -27,8 +27,8 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 }
 
 /** Have members gone on to a quorum without us during our pause? Nobody waits for our ring then,
- * and a patient ring takes us back once all its members have heard us (hold_down.c). That may take
- * the grace period of our leases. */
+ * and a patient ring takes us back once all its members have heard us (hold_down.c). We wait for
+ * that until we withdraw. */
 static bool expects_to_rejoin(const struct cn_detector *d)
 {
 	const struct cn_heartbeat_head *ours = &d->node[d->me].head;

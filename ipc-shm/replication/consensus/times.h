@@ -21,7 +21,7 @@
 #define CN_TIME_OVERSLEPT(d) CN_TIME_SHARE(d, 1, 4)
 /** A voter waits so long for members that have just joined: 500 ms. */
 #define CN_TIME_HEAR_MEMBERS(d) CN_TIME_SHARE(d, 1, 2)
-/** A created directory waits 15 s for them where another group is known: longer than a patience. */
+/** A created directory waits 15 s for them where another group is known. */
 #define CN_TIME_HEAR_OTHER_GROUP(d) CN_TIME_SHARE(d, 15, 1)
 /** A replica that has not served for 2 s may replace an epoch without a time. */
 #define CN_TIME_UNDATED_EPOCH(d) CN_TIME_SHARE(d, 2, 1)

@@ -199,6 +199,19 @@ static void play_long_pauses(struct cn_untidy *u)
 	}
 }
 
+/** Node 1 installs the ring with the woken node 3 late, and must not hold that one down again. */
+static void play_woken_before_late_member(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_ring_id *ring = &detector(u, NODE_3)->node[NODE_3].head.ring;
+	const uint64_t before = ring->seq;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cn_untidy_freeze(u, NODE_3, o->patience * 3 / 2);
+	AWAIT(u, ring->seq != before);
+	cn_untidy_hang(u, NODE_1, o->interval / 3);
+}
+
 /** Node 3 wakes after it was dropped, and cannot rejoin. It must not wait for that. */
 static void play_woken_half_cut(struct cn_untidy *u)
 {
@@ -342,6 +355,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(long_pauses, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(long_pauses, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(woken_half_cut, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(woken_before_late_member, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

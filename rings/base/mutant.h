@@ -85,6 +85,9 @@
 	X(woken_held, "a patient ring holds down a node that wakes after it was dropped") \
 	X(woken_held_again, "a woken node is held down while its merged ring is installed") \
 	X(woken_leaves, "a woken node forms its own ring before it can be taken back") \
+	X(crash_costs_quorum, "a patient ring gives its quorum up at once for a crashed daemon") \
+	X(restart_costs_quorum, "a patient ring ends before a restarted daemon has heard it") \
+	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \
 	X(all_joins_wait, "every program waits out a long hold-down") \
 	X(contender_held, "nodes that could have a quorum of their own are held down") \

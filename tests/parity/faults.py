@@ -151,6 +151,22 @@ def crash_loop(node, times=6, delay=10):
     return fault
 
 
+def crash_beside(down, node):
+    """While one daemon is down, another crashes and is back at once, so the quorum hangs on it."""
+    def fault(hosts):
+        hosts.kill(down, signal.SIGTERM)
+        hosts.sleep(2)
+        hosts.kill(node)
+        hosts.sleep(1)
+        hosts.start(node)
+        hosts.sleep(5)
+        hosts.start(down)
+        hosts.wait_whole()
+        for restarted in (down, node):
+            hosts.start_application(restarted)
+    return fault
+
+
 def new_setting(node, **totem):
     """One node restarts with a setting that the others do not have yet."""
     def fault(hosts):

@@ -64,6 +64,8 @@ CASES = [
         LAST_MAN),
     Row("case: two_node, a lasting partition", faults.partition((1,), 2 * LONG), 2, "two_node: 1",
         shows="two quorums [s]"),
+    Row("case: with one node down, a daemon crashes and restarts", faults.crash_beside(3, 2),
+        short=True),
     Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
 ]
 

@@ -26,19 +26,25 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 	return wanted;
 }
 
-/** Have members gone on to a quorum without us during our pause? Nobody waits for our ring then,
- * and a patient ring takes us back once all its members have heard us (hold_down.c). We wait for
- * that until we withdraw. */
-static bool expects_to_rejoin(const struct cn_detector *d)
+/** Is a patient ring about to be whole again? It is if members have gone on without us during our
+ * pause, and take us back once all have heard us (hold_down.c); or if a crashed daemon has just
+ * restarted, and has yet to hear us. Nobody waits for our ring, so we wait until we withdraw. */
+static bool expects_members_back(const struct cn_detector *d)
 {
 	const struct cn_heartbeat_head *ours = &d->node[d->me].head;
 	bool outvoted = false;
+	bool restarted = false;
 
-	for (uint32_t i = 0; i < d->n && ours->paused_ms != 0; i++) {
-		outvoted |= d->node[i].member && d->node[i].head.quorum_seq > ours->ring.seq;
+	if (d->standing != CN_STANDING_UNBACKED || !cn_detector_is_patient(d)) {
+		return false;
 	}
-	return outvoted && d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
-	       !CN_MUTANT(woken_leaves);
+	for (const struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
+		outvoted |= node->member && node->head.quorum_seq > ours->ring.seq;
+		restarted |=
+			node->member && node->end == CN_END_DIED && node->head.incarnation != 0;
+	}
+	return (outvoted && ours->paused_ms != 0 && !CN_MUTANT(woken_leaves)) ||
+	       (restarted && !CN_MUTANT(restart_costs_quorum));
 }
 
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has
@@ -52,7 +58,7 @@ static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
 		return;
 	}
-	if (expects_to_rejoin(d)) {
+	if (expects_members_back(d)) {
 		possible = cn_detector_members(d);
 	}
 	/* A node that withdraws is back within our grace period. */

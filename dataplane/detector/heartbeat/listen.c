@@ -19,6 +19,9 @@
 #define PING_TIMEOUT_FORMING CN_MS(125)
 #define PING_TIMEOUT_RUNNING CN_SEC(3)
 
+/** The paths return from an outage within so many intervals; ARP asks again only after a second. */
+#define RETURN_INTERVALS 5u
+
 /** @return how many heartbeats the loss is averaged over */
 static uint64_t window(const struct cn_detector *d)
 {
@@ -208,6 +211,21 @@ static cn_ns silent_up_to(struct cn_detector *d, cn_ns now)
 	}
 	d->refresh_at = now; /* for the nodes that remain */
 	return last;
+}
+
+void cn_listen_outage_ends(struct cn_detector *d, cn_ns now)
+{
+	cn_ns until = now + RETURN_INTERVALS * d->conf.interval_ns;
+	cn_ns least = until - cn_ns_min(until, d->silence_ns);
+
+	if (!cn_detector_ring_is_patient(d) || CN_MUTANT(late_path_dropped)) {
+		return;
+	}
+	for (struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
+		node->unicast_at = node->unicast_at != 0 ? CN_MAX(node->unicast_at, least) : 0;
+		node->multicast_at =
+			node->multicast_at != 0 ? CN_MAX(node->multicast_at, least) : 0;
+	}
 }
 
 static bool has_other_nodes(const struct cn_detector *d, const struct cn_detector_node *node)

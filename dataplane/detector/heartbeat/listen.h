@@ -33,4 +33,8 @@ void cn_listen_review(struct cn_detector *d, cn_ns now);
 /** Counts the node's newest heartbeat, and those that are missing before it. @role owner */
 void cn_listen_count(struct cn_detector *d, uint32_t idx);
 
+/** A member is heard after a long silence, so a patient ring gives the other paths time to return.
+ * O(n). @role owner */
+void cn_listen_outage_ends(struct cn_detector *d, cn_ns now);
+
 #endif

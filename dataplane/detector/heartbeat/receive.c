@@ -3,8 +3,10 @@
  * What arrives at the failure detector: heartbeats, notices of a daemon's end, and Totem's packets.
  * Arrivals only change the matrix; cn_detector_on_time() chooses and sends once for a whole burst.
  */
+#include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/listen.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
 #include <string.h>
@@ -48,6 +50,21 @@ static void end_incarnation(struct cn_detector *d, uint32_t idx, bool clean, cn_
 	node->loss = (struct cn_loss){0};
 	cn_hold_down_ended(d, idx, clean, now);
 	cn_listen_forget(d, idx);
+}
+
+/** Corosync keeps its quorum if a crashed daemon is back within its timeouts. So a patient ring
+ * that needs the node's votes ignores the news of its crash, and treats it as silent. */
+static bool awaits_restart(const struct cn_detector *d, uint32_t idx)
+{
+	struct cn_node_set rest = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(
+			&rest, i, i != idx && d->node[i].member && d->node[i].end == CN_END_NONE);
+	}
+	return d->node[idx].member && d->rule.quorate && d->conf.counts_votes &&
+	       cn_detector_ring_is_patient(d) && cn_foresee_quorum(d, &rest) == CN_FORESEE_NO &&
+	       !CN_MUTANT(crash_costs_quorum);
 }
 
 /* Heartbeats. */
@@ -146,6 +163,8 @@ static void note_arrival(
 
 	if (*heard_at == 0) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
+	} else if (node->member && now > *heard_at + d->silence_ns / 2) {
+		cn_listen_outage_ends(d, now);
 	}
 	*heard_at = CN_MAX(*heard_at, now);
 }
@@ -245,7 +264,8 @@ static enum cn_verdict on_ended(struct cn_detector *d, const struct cn_ended *m,
 		return CN_DROP_SOURCE;
 	}
 	if (d->node[idx].head.incarnation != 0 &&
-		(m->incarnation == d->node[idx].head.incarnation || CN_MUTANT(any_incarnation))) {
+		(m->incarnation == d->node[idx].head.incarnation || CN_MUTANT(any_incarnation)) &&
+		(m->clean || !awaits_restart(d, idx))) {
 		end_incarnation(d, idx, m->clean, now);
 	}
 	return CN_OK;
@@ -288,7 +308,7 @@ bool cn_detector_on_lost(struct cn_detector *d, uint32_t id, cn_ns now)
 	if (idx == d->n) {
 		return false;
 	}
-	if (d->node[idx].head.incarnation != 0) {
+	if (d->node[idx].head.incarnation != 0 && !awaits_restart(d, idx)) {
 		end_incarnation(d, idx, false, now);
 		d->node[idx].ended = 0;
 	}

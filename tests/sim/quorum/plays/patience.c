@@ -223,6 +223,33 @@ static void play_woken_half_cut(struct cn_untidy *u)
 	expect_quorum(u, 1u << NODE_1 | 1u << NODE_2);
 }
 
+/** Node 3 is down, and the daemon of node 2 crashes twice. Only the second time it stays away. */
+static void play_needed_node_crashes(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_3, 4 * o->patience);
+	pass(u, o->silence);
+	u->keepers = 1u << NODE_1;
+	cn_untidy_kill(u, NODE_2, o->patience / 2);
+	pass(u, o->patience);
+	u->keepers = 0;
+	cn_untidy_kill(u, NODE_2, 2 * o->patience);
+	pass(u, o->patience + o->interval * 3 / 2);
+	expect_quorum(u, 0);
+}
+
+/** An outage ends just within the patience, but two of node 3's paths return a second later. */
+static void play_late_paths(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u);
+	fail_switch(u, o->patience - 3 * o->interval);
+	cut(u, NODE_3, NODE_4, o->patience + o->interval / 3);
+	cut(u, NODE_3, NODE_5, o->patience + o->interval / 3);
+}
+
 /** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
@@ -356,6 +383,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(long_pauses, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(woken_half_cut, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(woken_before_late_member, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(needed_node_crashes, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(late_paths, 5, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

@@ -63,6 +63,7 @@ struct cn_detector_node {
 	bool agreed;          /**< in the last choice that was agreed */
 	bool chosen;          /**< in our proposal */
 	bool tried;           /**< membership tries to form a ring with it */
+	bool has_crashed;     /**< by a notice that is put off; see ending.h */
 	bool awaits_answer;   /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;

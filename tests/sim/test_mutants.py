@@ -87,6 +87,7 @@ MUTANTS = {
     "woken_held_again": "Q2",
     "woken_leaves": "Q2",
     "crash_costs_quorum": "Q2",
+    "crashed_keeps_out": "Q4",
     "restart_costs_quorum": "Q2",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

@@ -3,10 +3,9 @@
  * What arrives at the failure detector: heartbeats, notices of a daemon's end, and Totem's packets.
  * Arrivals only change the matrix; cn_detector_on_time() chooses and sends once for a whole burst.
  */
-#include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/ending.h"
 #include "dataplane/detector/heartbeat/listen.h"
-#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
 #include <string.h>
@@ -31,40 +30,6 @@ static void set_kind(struct cn_detector *d, uint32_t idx, enum cn_detector_kind 
 		d->proposal_untaken = true;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
-}
-
-/** The incarnation that we knew has ended. Its packets may still be under way. */
-static void end_incarnation(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
-{
-	struct cn_detector_node *node = &d->node[idx];
-
-	if (node->member && d->ring != CN_RING_DOWN) {
-		d->ring = CN_RING_DEAD;
-	}
-	d->stats.ended++;
-	node->ended = node->head.incarnation;
-	node->lost_at = now;
-	node->end = clean ? CN_END_STOPPED : CN_END_DIED;
-	node->head.incarnation = 0;
-	node->tried = false;
-	node->loss = (struct cn_loss){0};
-	cn_hold_down_ended(d, idx, clean, now);
-	cn_listen_forget(d, idx);
-}
-
-/** Corosync keeps its quorum if a crashed daemon is back within its timeouts. So a patient ring
- * that needs the node's votes ignores the news of its crash, and treats it as silent. */
-static bool awaits_restart(const struct cn_detector *d, uint32_t idx)
-{
-	struct cn_node_set rest = {0};
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(
-			&rest, i, i != idx && d->node[i].member && d->node[i].end == CN_END_NONE);
-	}
-	return d->node[idx].member && d->rule.quorate && d->conf.counts_votes &&
-	       cn_detector_ring_is_patient(d) && cn_foresee_quorum(d, &rest) == CN_FORESEE_NO &&
-	       !CN_MUTANT(crash_costs_quorum);
 }
 
 /* Heartbeats. */
@@ -133,6 +98,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	node->row_hash = m->row_hash;
 	node->head = m->head;
 	node->heartbeat_at = now;
+	node->has_crashed = false;
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
 		node->quorate_seq = m->head.ring.seq;
 	}
@@ -234,7 +200,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 	}
 	d->stats.heartbeat_rx++;
 	if (node->head.incarnation != 0 && node->head.incarnation != h->incarnation) {
-		end_incarnation(d, idx, false, now);
+		cn_ending_take(d, idx, false, now);
 	}
 	if (node->head.incarnation == 0) {
 		cn_arrivals_note(d, now);
@@ -264,9 +230,8 @@ static enum cn_verdict on_ended(struct cn_detector *d, const struct cn_ended *m,
 		return CN_DROP_SOURCE;
 	}
 	if (d->node[idx].head.incarnation != 0 &&
-		(m->incarnation == d->node[idx].head.incarnation || CN_MUTANT(any_incarnation)) &&
-		(m->clean || !awaits_restart(d, idx))) {
-		end_incarnation(d, idx, m->clean, now);
+		(m->incarnation == d->node[idx].head.incarnation || CN_MUTANT(any_incarnation))) {
+		cn_ending_hear(d, idx, m->clean, now);
 	}
 	return CN_OK;
 }
@@ -308,8 +273,8 @@ bool cn_detector_on_lost(struct cn_detector *d, uint32_t id, cn_ns now)
 	if (idx == d->n) {
 		return false;
 	}
-	if (d->node[idx].head.incarnation != 0 && !awaits_restart(d, idx)) {
-		end_incarnation(d, idx, false, now);
+	if (d->node[idx].head.incarnation != 0) {
+		cn_ending_hear(d, idx, false, now);
 		d->node[idx].ended = 0;
 	}
 	return d->node[idx].kind == CN_KIND_WATCHED && cn_detector_watches_all(d);

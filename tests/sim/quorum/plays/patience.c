@@ -237,6 +237,22 @@ static void play_needed_node_crashes(struct cn_untidy *u)
 	cn_untidy_kill(u, NODE_2, 2 * o->patience);
 	pass(u, o->patience + o->interval * 3 / 2);
 	expect_quorum(u, 0);
+	if (detector(u, NODE_1)->node[NODE_2].end != CN_END_DIED) {
+		cn_check_fail(
+			&u->sim->check, "Q4", CN_TRACE_NONE, "the crash passes for a silence");
+	}
+}
+
+/** Node 2 crashes while node 3 is down, and node 3 then brings the votes. */
+static void play_crashed_node_replaced(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_3, 2 * o->silence);
+	pass(u, o->silence * 3 / 2);
+	u->keepers = 1u << NODE_1;
+	cn_untidy_kill(u, NODE_2, 2 * o->patience);
+	expect_ring(u, o->silence);
 }
 
 /** An outage ends just within the patience, but two of node 3's paths return a second later. */
@@ -384,6 +400,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(woken_half_cut, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(woken_before_late_member, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(needed_node_crashes, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(crashed_node_replaced, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_paths, 5, CN_UNTIDY_MAJORITY, patient),
 };
 

@@ -14,6 +14,7 @@
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
+#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 #include <string.h>
@@ -248,6 +249,8 @@ void cn_detector_ring(
 
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
+		/* A ring can form before its smaller choice is agreed, and then stands for it. */
+		node->agreed &= node->member || node->chosen || CN_MUTANT(agreement_outlasts_ring);
 		d->lacks_proposed |= node->chosen && !node->member;
 		if (node->member && node->head.incarnation != 0) {
 			node->end = CN_END_NONE;

@@ -136,6 +136,7 @@
 	X(second_side_refused, "outsiders are refused although they have the votes") \
 	X(outvoting_unnoticed, "a ring outvotes nobody until this node has counted its votes") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
+	X(agreement_outlasts_ring, "a choice that was agreed before a smaller ring still counts") \
 	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
 	X(loss_ignored, "a path is sound until it is silent") \
 	X(hang_unnoticed, "heartbeats vouch for a node whose control thread hangs") \

@@ -169,6 +169,7 @@ MUTANTS = {
     "outvoting_unnoticed": "Q1",
     "counted_midway": "Q2",
     "outsider_replaces": "Q2",
+    "agreement_outlasts_ring": "Q8",
     "nobody_blamed": "Q3",
     "loss_ignored": "Q4",
     "hang_unnoticed": "Q4",

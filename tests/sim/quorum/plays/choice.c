@@ -169,6 +169,23 @@ static void play_remembered_loss(struct cn_untidy *u)
 	beat_now(u, NODE_3);
 }
 
+/** Node 1 dies while node 2 misses the heartbeats of node 4, so those two have their ring before
+ * they have agreed on it. Then node 3 returns, and node 2 chooses it alone for a moment. */
+static void play_ring_before_agreement(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_5, 2 * o->silence);
+	cn_untidy_kill(u, NODE_6, 2 * o->silence);
+	cn_untidy_kill(u, NODE_3, o->silence);
+	pass(u, o->silence - o->interval / 4);
+	u->together = 1u << NODE_2 | 1u << NODE_4;
+	cn_untidy_filter(u, NODE_4, NODE_2, CN_FILTER_HEARTBEATS, o->interval / 2);
+	cn_untidy_kill(u, NODE_1, o->silence);
+	pass(u, 2 * o->interval);
+	u->together = 0;
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lone_window, 4, CN_UNTIDY_LAST_MAN, NULL),
@@ -182,6 +199,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(divided_backers, 4, CN_UNTIDY_MAJORITY, long_consensus),
 	CN_PLAY(late_repair, 4, CN_UNTIDY_MAJORITY, slow_hops),
 	CN_PLAY(remembered_loss, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
+	CN_PLAY(ring_before_agreement, 6, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_choice = {plays, CN_ARRAY_LEN(plays)};

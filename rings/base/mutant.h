@@ -82,6 +82,7 @@
 	X(proposal_keeps_lease, "a lease stays long beside a proposed impatient node") \
 	X(short_grant_held_long, "a lease of release 0.5.0 is held for the whole patience") \
 	X(long_lease_asked_late, "a holder asks only after half of a long lease") \
+	X(stalls_prolong_leases, "short pauses delay a cut-off node of a patient ring") \
 	X(woken_held, "a patient ring holds down a node that wakes after it was dropped") \
 	X(woken_held_again, "a woken node is held down while its merged ring is installed") \
 	X(woken_leaves, "a woken node forms its own ring before it can be taken back") \

@@ -83,6 +83,7 @@ MUTANTS = {
     "proposal_keeps_lease": "Q1",
     "short_grant_held_long": "Q1",
     "long_lease_asked_late": "Q4",
+    "stalls_prolong_leases": "Q1",
     "woken_held": "Q2",
     "woken_held_again": "Q2",
     "woken_leaves": "Q2",

@@ -160,9 +160,14 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	lease->held_until = CN_MAX(lease->held_until, renewed_until(d, idx, now));
 }
 
-/* RUNNING_TIME: a pause is no evidence against the peers. */
+/* RUNNING_TIME: a pause is no evidence against the peers. A patient lease outlasts a short one
+ * anyway, and many of those must not delay a cut-off node until sbd is too late. */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
+	if (pause <= d->conf.token_ns && cn_detector_ring_is_patient(d) &&
+		!CN_MUTANT(stalls_prolong_leases)) {
+		return;
+	}
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(pause_ends_leases); i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 

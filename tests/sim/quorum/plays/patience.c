@@ -223,6 +223,20 @@ static void play_woken_half_cut(struct cn_untidy *u)
 	expect_quorum(u, 1u << NODE_1 | 1u << NODE_2);
 }
 
+/** Node 3 is cut off, and often waits for a CPU. It gives its quorum up in time all the same. */
+static void play_cut_off_and_stalling(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	isolate(u, NODE_3, 2 * o->patience);
+	for (uint32_t i = 0; i < 4; i++) {
+		cn_untidy_freeze(u, NODE_3, o->patience / 8);
+		pass(u, o->patience / 4);
+	}
+	pass(u, 2 * o->interval);
+	expect_quorum(u, 1u << NODE_1 | 1u << NODE_2);
+}
+
 /** Node 3 is down, and the daemon of node 2 crashes twice. Only the second time it stays away. */
 static void play_needed_node_crashes(struct cn_untidy *u)
 {
@@ -402,6 +416,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(needed_node_crashes, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(crashed_node_replaced, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_paths, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(cut_off_and_stalling, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

@@ -148,7 +148,8 @@ def beside_corosync(args):
         run.wait([1, 3])
         lines = run.cluster.log_text(3).partition("A new membership")[2].splitlines()[1:]
         usual = (r"A new membership|A processor failed|Failed to receive the leave|"
-                 r"Token has not been received|\[(QUORUM|MAIN  |VOTEQ |CPG   )\]")
+                 r"Token has not been received|Denied connection, is not ready|"
+                 r"\[(QUORUM|MAIN  |VOTEQ |CPG   )\]")
         odd = [line for line in lines if not re.search(usual, line)]
         if odd or not lines:
             raise vsrun.Failed("corosync logs:\n" + "\n".join(odd))

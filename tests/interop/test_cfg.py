@@ -272,7 +272,7 @@ def key_in_a_loop(ours):
 # daemon that stalls at its limit of 2 s must still wake before the answer.
 SLOW = """import socket, threading
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-s.settimeout(60)
+s.settimeout(600)
 s.bind(("127.0.0.1", 53))
 print("ready", flush=True)
 while True:

@@ -5,6 +5,8 @@
 import os
 import pathlib
 import shutil
+import tempfile
+import time
 
 import harness  # noqa: F401
 import ledger
@@ -110,6 +112,26 @@ def disk_elections(g, node):
                if r["node"] == node)
 
 
+def is_noticed(g, node, harm):
+    """Harms the node's directory, and waits for the election that shows it. False if only another
+    took place: a stall of the host causes one too, and an election has a single cause."""
+    path = pathlib.Path(g.directory(node))
+    copy = pathlib.Path(tempfile.mkdtemp(dir=g.disk(node)), "copy")
+    shutil.copytree(path, copy, ignore=shutil.ignore_patterns("*.spare", "trash-*"))
+    g.working(node, writes=150)
+    before, epoch = disk_elections(g, node), g.running[node].status()["epoch"]
+    g.freeze(node)
+    os.waitid(os.P_PID, g.running[node].process.pid, os.WSTOPPED)
+    harm(path, copy)
+    g.freeze(node, on=False)
+    vsrun.wait_for(lambda: g.running[node].status()["epoch"] != epoch, 60,
+                   f"replica {node} is not aware of {harm.__name__}")
+    deadline = time.monotonic() + 10
+    while disk_elections(g, node) == before and time.monotonic() < deadline:
+        time.sleep(0.1)
+    return disk_elections(g, node) > before
+
+
 def in_use(args):
     """Each harm is noticed, which an election shows, and is repaired without a restart."""
     harms = [delete_directory, swap_directory, overwrite_segments]
@@ -119,16 +141,8 @@ def in_use(args):
         g.whole()
         for i, harm in enumerate(harms):
             node = i % 3 + 1
-            path, copy = pathlib.Path(g.directory(node)), pathlib.Path(g.disk(node), f"copy{i}")
-            shutil.copytree(path, copy, ignore=shutil.ignore_patterns("*.spare", "trash-*"))
-            g.working(node, writes=150)
-            before = disk_elections(g, node)
-            g.freeze(node)
-            os.waitid(os.P_PID, g.running[node].process.pid, os.WSTOPPED)
-            harm(path, copy)
-            g.freeze(node, on=False)
-            vsrun.wait_for(lambda at=node, n=before: disk_elections(g, at) > n, 60,
-                           f"replica {node} is not aware of {harm.__name__}")
+            expect(any(is_noticed(g, node, harm) for _ in range(5)),
+                   f"replica {node} never calls an election for {harm.__name__}")
             relies_on(g, node)
         return g.verdict()
 

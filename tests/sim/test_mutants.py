@@ -89,6 +89,7 @@ MUTANTS = {
     "woken_leaves": "Q2",
     "crash_costs_quorum": "Q2",
     "crashed_keeps_out": "Q4",
+    "any_outsider_replaces": "Q2",
     "restart_costs_quorum": "Q2",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

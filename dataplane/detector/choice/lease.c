@@ -164,7 +164,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
  * anyway, and many of those must not delay a cut-off node until sbd is too late. */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
-	if (pause <= d->conf.token_ns && cn_detector_ring_is_patient(d) &&
+	if (pause <= d->conf.token_ns && d->lease_ns > d->conf.short_patience_ns &&
 		!CN_MUTANT(stalls_prolong_leases)) {
 		return;
 	}

@@ -7,8 +7,8 @@
  * lease ends at most an interval after its grantor has installed a quorum without the holder.
  * Any two quorums share a node, so the old side gives way. The names in lease.c are the model's.
  *
- * A lease lasts as long as the ring keeps a silent member (timeouts.h). So no node loses quorum in
- * an outage that would not cost it its members.
+ * A lease lasts as long as the ring keeps a silent member (timeouts.h). So no running node loses
+ * quorum in an outage that would not cost it its members.
  *
  * @source docs/internals/protocol.md, "Leases"; tests/spin/lease.pml
  */
@@ -61,7 +61,7 @@ bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
 /** A heartbeat leaves with our present row. O(n). @role owner */
 void cn_lease_sending(struct cn_detector *d, cn_ns now);
 
-/** This node was not scheduled for so long, which does not age its leases. @role owner */
+/** This node was not scheduled for so long; see RUNNING_TIME. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause);
 
 /** @return true if the node is to be asked for a heartbeat, as our lease runs out or is

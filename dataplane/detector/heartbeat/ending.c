@@ -27,18 +27,31 @@ void cn_ending_take(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
 	cn_listen_forget(d, idx);
 }
 
-/** Would the running members, and the outsiders that we reach, lack the votes? */
+static bool runs(const struct cn_detector_node *node)
+{
+	return !node->has_crashed && node->head.incarnation != 0;
+}
+
+static bool could_join(const struct cn_detector *d, uint32_t idx)
+{
+	bool is_heard = cn_node_set_has(&d->reachable, idx) && !CN_MUTANT(crashed_keeps_out);
+
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(any_outsider_replaces); i++) {
+		is_heard &= !d->node[i].member || !runs(&d->node[i]) ||
+			    (cn_detector_says(d, i, idx, CN_PATH_HEARD) &&
+				    cn_detector_says(d, idx, i, CN_PATH_HEARD));
+	}
+	return is_heard;
+}
+
+/** Would the running members, and the outsiders that could join them, lack the votes? */
 static bool quorum_needs_crashed(const struct cn_detector *d)
 {
 	struct cn_node_set rest = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		const struct cn_detector_node *node = &d->node[i];
-
-		cn_node_set_put(&rest, i,
-			!node->has_crashed && node->head.incarnation != 0 &&
-				(node->member || (cn_node_set_has(&d->reachable, i) &&
-							 !CN_MUTANT(crashed_keeps_out))));
+		cn_node_set_put(
+			&rest, i, runs(&d->node[i]) && (d->node[i].member || could_join(d, i)));
 	}
 	return d->rule.quorate && d->conf.counts_votes && cn_detector_ring_is_patient(d) &&
 	       cn_foresee_quorum(d, &rest) == CN_FORESEE_NO && !CN_MUTANT(crash_costs_quorum);
@@ -60,6 +73,7 @@ bool cn_ending_review(struct cn_detector *d, cn_ns now)
 		if (d->node[i].has_crashed &&
 			(d->node[i].unicast_at == 0 || !quorum_needs_crashed(d))) {
 			cn_ending_take(d, i, false, now);
+			d->node[i].ended = 0; /* the notice may have been a transport's guess */
 			any = true;
 		}
 	}

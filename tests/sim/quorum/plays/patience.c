@@ -269,6 +269,22 @@ static void play_crashed_node_replaced(struct cn_untidy *u)
 	expect_ring(u, o->silence);
 }
 
+/** Node 3 crashes while nodes 4 and 5 are apart. Only node 1 reaches one of those. */
+static void play_crash_beside_outsider(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t i = NODE_1; i <= NODE_3; i++) {
+		cut(u, i, NODE_4, (i == NODE_1 ? 2 : 4) * o->patience);
+		cut(u, i, NODE_5, 4 * o->patience);
+	}
+	pass(u, o->patience * 5 / 2);
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cn_untidy_kill(u, NODE_3, o->patience / 4);
+	pass(u, o->patience);
+	expect_quorum(u, 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3);
+}
+
 /** An outage ends just within the patience, but two of node 3's paths return a second later. */
 static void play_late_paths(struct cn_untidy *u)
 {
@@ -417,6 +433,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(crashed_node_replaced, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_paths, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(cut_off_and_stalling, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(crash_beside_outsider, 5, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

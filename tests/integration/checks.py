@@ -78,11 +78,19 @@ def met_stalls(measured, injected):
     _attempt.injected_elsewhere += injected
 
 
+def stall_times():
+    """(earliest, latest) time.monotonic() of each stall beside the running part. The meter notes
+    one at its end, and the injector at its start."""
+    watchers = [w for w in (_attempt.meter, _attempt.injector) if w] if _attempt else []
+    return [(when - length, when + length) for w in watchers for when, length in w.noted()
+            if length >= STALL_S]
+
+
 class _Attempt:
     """One run of a part. `error` is None, or the exception that ended it."""
 
-    def __init__(self, name, seed):
-        self.name, self.error, self.spared = name, None, None
+    def __init__(self, name, seed, meter):
+        self.name, self.error, self.spared, self.meter = name, None, None, meter
         self.started, self._n_unsafe = time.monotonic(), Unsafe.count
         self.measured_elsewhere, self.injected_elsewhere = [], []
         self.injector = host_stalls.Injector(f"{seed} {name}") if seed else None
@@ -107,11 +115,11 @@ class _Attempt:
     def injected(self):
         return self.injected_elsewhere + (self.injector.since(0) if self.injector else [])
 
-    def excuse(self, meter):
+    def excuse(self):
         """The stalls beside which the part has failed, in words; None if it may not be repeated."""
         if not self.has_failed() or Unsafe.count != self._n_unsafe:
             return None
-        if measured := self.measured_elsewhere + meter.since(self.started, STALL_S):
+        if measured := self.measured_elsewhere + self.meter.since(self.started, STALL_S):
             return f"a stall of the host of {max(measured):.2f} s"
         injected = [] if self.spared else self.injected()
         return f"{len(injected)} injected stalls" if injected else None
@@ -128,11 +136,11 @@ class _Parts:
 
     def _try(self, name, part, is_repeat):
         """Returns whether the part is to be repeated."""
-        attempt = _Attempt(name, self.seed and self.seed + "'" * is_repeat)
+        attempt = _Attempt(name, self.seed and self.seed + "'" * is_repeat, self.meter)
         text = attempt.run(part, self.errors)
         title = f"{name} ({time.monotonic() - attempt.started:.1f} s)"
         self.n_injected += len(attempt.injected())
-        excuse = None if is_repeat else attempt.excuse(self.meter)
+        excuse = None if is_repeat else attempt.excuse()
         if excuse:
             print(f"REPEAT  {title}, which failed beside {excuse}: {text}", flush=True)
             self.repeated.append(name)

@@ -43,13 +43,16 @@ class _Watcher:
         self.process = subprocess.Popen([sys.executable, "-BS", os.path.abspath(__file__), *argv],
                                         stdin=subprocess.PIPE, stdout=self._file)
 
-    def since(self, moment, at_least=0.0):
-        """The lengths of the stalls since this time.monotonic() [s]."""
+    def noted(self):
+        """(time.monotonic() of the note, length) of each stall [s]."""
         time.sleep(2 * TICK_S)  # one that has just ended may not be noted yet
         fd = self._file.fileno()
         lines = os.pread(fd, os.fstat(fd).st_size, 0).split(b"\n")[:-1]
-        return [length for when, length in (map(float, line.split()) for line in lines)
-                if when >= moment and length >= at_least]
+        return [tuple(map(float, line.split())) for line in lines]
+
+    def since(self, moment, at_least=0.0):
+        """The lengths of the stalls since this time.monotonic() [s]."""
+        return [length for when, length in self.noted() if when >= moment and length >= at_least]
 
     def stop(self):
         """Afterwards no daemon is held any more; since() still answers."""

@@ -109,6 +109,9 @@ FINE = {
     "a SAFE message only here, no fault": (
         "c", "E 30 dead", "S 24 2 100 1\nM 25 3 13 2 100 1 1\nC 40 3.13|1.11.3,2.12.3|\n"
         "T 41 3 8 3\nE 50 dead", {"faults": [0.1]}),
+    # A daemon's end needs no token timeout, so the silence may be that of a synchronisation.
+    "a SAFE message only here, before a silence with a stall": (
+        "c", "E 30 dead", "S 24 2 100 1\nM 1001 3 13 2 100 1 1\n" + ALONE, {"stalls": [(1, 2)]}),
     "a client that we killed": ("c", "E 30 dead\n", "", {"killed": [13]}),
     "a Corosync that tells on after the own leave": (
         "b", "E 5030 done", "C 5021 |1.11.2|\nE 5030 done", {"told_on": "b"}),

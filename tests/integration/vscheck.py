@@ -141,9 +141,10 @@ class Log:
 class Check:
     """All rules over a set of logs."""
 
-    def __init__(self, logs, faults=(), token_ms=1000, killed=()):
+    def __init__(self, logs, faults=(), token_ms=1000, killed=(), stalls=()):
         self.logs = [log for log in logs if log.me is not None]
         self.faults = sorted(int(t * 1e6) for t in faults)
+        self.stalls = [(int(begin * 1e6), int(end * 1e6)) for begin, end in stalls]
         self.gap_us = token_ms * 800
         self.killed = set(killed)
         self.found = collections.OrderedDict()
@@ -369,8 +370,10 @@ class Check:
             return True
         behind = [e.t for e in section.events[n:] if e.kind == "M"]
         # Silence up to the next ring counts if it is the first: a later one may be that of a
-        # synchronisation, which follows the transitional configuration.
-        if not self.stood_still([section.begin_t, *(e.t for e in section.events[:n + 1])]):
+        # synchronisation, which follows the transitional configuration. So may one with a stall,
+        # since the end of a daemon costs no silence before it.
+        if not (self.stood_still([section.begin_t, *(e.t for e in section.events[:n + 1])])
+                or any(t <= end and start <= section.end_t for start, end in self.stalls)):
             behind.append(section.end_t)
         return self.stood_still(behind)
 
@@ -379,12 +382,13 @@ class Check:
         return any(y - x > self.gap_us for x, y in zip(times, times[1:]))
 
 
-def check(paths, faults=(), token_ms=1000, killed=(), told_on=()):
+def check(paths, faults=(), token_ms=1000, killed=(), told_on=(), stalls=()):
     """All violations in these traces, as lines of text; none: the rules hold.
 
     faults: when faults began [s, CLOCK_MONOTONIC]. token_ms: the ring's token timeout. killed: pids
-    of clients that were killed on purpose. told_on: paths of clients of a Corosync (Log)."""
-    return Check([Log(p, p in told_on) for p in paths], faults, token_ms, killed).run()
+    of clients that were killed on purpose. told_on: paths of clients of a Corosync (Log).
+    stalls: (begin, end) of each stall of the host or a daemon, as `faults`."""
+    return Check([Log(p, p in told_on) for p in paths], faults, token_ms, killed, stalls).run()
 
 
 def check_unfinished(paths):

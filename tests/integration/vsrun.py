@@ -221,7 +221,8 @@ class Run:
         killed = [c.proc.pid for c in self.clients if c.killed]
         told_on = [c.path for c in self.clients
                    if isinstance(self.cluster.nodes[c.nodeid].kind, netns.Corosync)]
-        found = vscheck.check(paths, self.faults, self.token_ms, killed, told_on)
+        found = vscheck.check(paths, self.faults, self.token_ms, killed, told_on,
+                              checks.stall_times())
         text = vscheck.summary(paths)
         if found:
             raise Unsafe("\n".join(found + [text]))

@@ -19,11 +19,21 @@ from manual_steps import follow
 from nbd_client import Client
 
 MIB = 1 << 20
+WAITS = "it waits for a majority"
 
 
 def check(args, cluster, status, *phrases, group="ledger", timeout=60):
-    done = cluster.run(1, [os.path.join(args.build, "apps", "coronet", "coronet"), "replica",
-                           "check", f"--timeout={timeout}", group], check=False)
+    """A check that has met an election, as after a stall, is run again if it has found nothing."""
+    def has_met_no_election():
+        runs.append(done := cluster.run(1, [os.path.join(args.build, "apps", "coronet", "coronet"),
+                                            "replica", "check", f"--timeout={timeout}", group],
+                                        check=False))
+        return (done.returncode != 2 or WAITS not in done.stdout
+                or any(WAITS in phrase for phrase in phrases))
+
+    runs = []
+    vsrun.wait_for(has_met_no_election, 120, lambda: f"the replicas keep waiting: {runs[-1]}")
+    done = runs[-1]
     expect(done.returncode == status and all(p in done.stdout + done.stderr for p in phrases),
            f"not status {status} and {phrases}: {done}")
 

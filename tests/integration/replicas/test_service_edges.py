@@ -56,6 +56,10 @@ class Raw:
         with contextlib.suppress(ConnectionResetError):
             self.input.read()
 
+    def close(self):
+        self.input.close()
+        self.socket.close()
+
 
 def service(g, node):
     return next((r.get("service", {}) for r in g.shown() if r["node"] == node), {})
@@ -121,17 +125,24 @@ def never_reads(g):
 
 def too_many(g):
     """Connections that say nothing keep no client out, and the others are told of the limit."""
-    crowd = [Raw(g, node=TLS) for _ in range(2 * FILES)]
-    g.call(to=g.addresses(TLS))
-    answers = []
-    for _ in range(2 * FILES):
-        crowd.append(Raw(g, hello()))
-        answers.append(crowd[-1].read(WELCOME, GOODBYE)[1])
-    full = sum(b"limit of connections" in answer for answer in answers)
-    expect(FILES < full < 1.5 * FILES, f"{full} are told of the limit")
-    kept_waiting(g, "limit of connections", node=CLEAR, key=None)
-    g.working()
-    crowd.clear()
+    def is_limited():
+        """Not if an election has ended the crowd's connections, as after a stall."""
+        with contextlib.ExitStack() as crowd:
+            answers = [crowd.enter_context(contextlib.closing(Raw(g, hello()))).read(
+                WELCOME, GOODBYE)[1] for _ in range(2 * FILES)]
+            full = sum(b"limit of connections" in answer for answer in answers)
+            done = g.call(False, to=g.addresses(CLEAR), connect_ms=500, key=None)
+            seen.append(f"{full} are told of the limit, and then {done}")
+            g.working()
+            return (FILES < full < 1.5 * FILES and done.returncode == 1
+                    and "limit of connections" in done.stderr)
+
+    seen = []
+    with contextlib.ExitStack() as silent:
+        for _ in range(2 * FILES):
+            silent.enter_context(contextlib.closing(Raw(g, node=TLS)))
+        g.call(to=g.addresses(TLS))
+        vsrun.wait_for(is_limited, PATIENCE, lambda: seen[-1])
     g.call(to=g.addresses(CLEAR), key=None)
 
 

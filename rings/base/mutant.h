@@ -88,7 +88,7 @@
 	X(woken_leaves, "a woken node forms its own ring before it can be taken back") \
 	X(crash_costs_quorum, "a patient ring gives its quorum up at once for a crashed daemon") \
 	X(crashed_keeps_out, "a crashed member keeps out the node that would bring the votes") \
-	X(any_outsider_replaces, "an outsider that cannot join ends the wait for a crashed member") \
+	X(any_outsider_replaces, "an outsider that cannot join ends the wait after a crash") \
 	X(restart_costs_quorum, "a patient ring ends before a restarted daemon has heard it") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \

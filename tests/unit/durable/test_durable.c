@@ -581,6 +581,18 @@ static void a_failing_receiver_lets_its_donors_take_snapshots(void **state)
 	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, n_taken + 1);
 }
 
+static void a_silent_member_only_delays_a_creation_where_a_group_was(void **state)
+{
+	(void)state;
+	begin(1);
+	wipe(a);
+	bed.n_others = 1;
+	cn_bed_create(a, 7);
+	start(a);
+	cn_bed_run(CN_SEC(16));
+	assert_reason(a, NONE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -611,6 +623,7 @@ int main(void)
 		TEST(a_replica_without_room_for_a_snapshot_says_so),
 		ORDERED(a_replica_that_waits_for_a_snapshot_is_no_copy),
 		TEST(a_failing_receiver_lets_its_donors_take_snapshots),
+		TEST(a_silent_member_only_delays_a_creation_where_a_group_was),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

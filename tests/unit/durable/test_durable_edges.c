@@ -437,18 +437,6 @@ static void a_creation_beside_a_stalled_group_ends(void **state)
 	assert_reason(a, NONE);
 }
 
-static void a_silent_member_only_delays_a_creation_where_a_group_was(void **state)
-{
-	(void)state;
-	begin(1);
-	wipe(a);
-	bed.n_others = 1;
-	cn_bed_create(a, 7);
-	start(a);
-	cn_bed_run(CN_SEC(16));
-	assert_reason(a, NONE);
-}
-
 /* A state that the program keeps. */
 
 static void create_from_own_state(void)
@@ -785,7 +773,6 @@ int main(int argc, char **argv)
 		TEST(members_that_keep_joining_do_not_stop_a_sole_voter),
 		TEST(a_creation_beside_a_working_group_ends),
 		TEST(a_creation_beside_a_stalled_group_ends),
-		TEST(a_silent_member_only_delays_a_creation_where_a_group_was),
 		TEST(a_creator_that_has_lost_its_state_fetches_it),
 		TEST(a_sole_voter_that_has_lost_its_stored_state_waits),
 		TEST(a_recovery_can_be_repeated_after_any_step),

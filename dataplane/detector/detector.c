@@ -249,7 +249,7 @@ void cn_detector_ring(
 
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
-		/* A ring can form before its smaller choice is agreed, and then stands for it. */
+		/* A smaller ring can form before it is agreed; the old agreement ends then. */
 		node->agreed &= node->member || node->chosen || CN_MUTANT(agreement_outlasts_ring);
 		d->lacks_proposed |= node->chosen && !node->member;
 		if (node->member && node->head.incarnation != 0) {

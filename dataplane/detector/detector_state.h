@@ -60,7 +60,7 @@ struct cn_detector_node {
 	enum cn_rival rival;
 	enum cn_node_end end; /**< of its daemon, since our last ring with it */
 	bool member;          /**< of our last ring */
-	bool agreed;          /**< in the last agreed choice, and in each ring since */
+	bool agreed;          /**< in the last agreed choice, and not left out since */
 	bool chosen;          /**< in our proposal */
 	bool tried;           /**< membership tries to form a ring with it */
 	bool has_crashed;     /**< by a notice that is put off; see ending.h */

@@ -160,8 +160,8 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	lease->held_until = CN_MAX(lease->held_until, renewed_until(d, idx, now));
 }
 
-/* RUNNING_TIME: a pause is no evidence against the peers. A patient lease outlasts a short one
- * anyway, and many of those must not delay a cut-off node until sbd is too late. */
+/* RUNNING_TIME: a pause is no evidence against the peers. A patient lease survives a short pause
+ * without this credit, and with it many short pauses would delay a cut-off node's sbd. */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
 	if (pause <= d->conf.token_ns && d->lease_ns > d->conf.short_patience_ns &&

@@ -16,7 +16,7 @@ struct cn_detector;
 /** The incarnation that we knew has ended. Its packets may still be under way. @role owner */
 void cn_ending_take(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now);
 
-/** The same by a notice; a crash is put off while the quorum needs the node. @role owner */
+/** A notice says that a daemon has ended. A crash waits while quorum needs it. @role owner */
 void cn_ending_hear(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now);
 
 /** Takes the crashes whose nodes have fallen silent, or are no longer needed.

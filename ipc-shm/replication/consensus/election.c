@@ -189,8 +189,7 @@ static bool may_found(const struct cn_durable *d)
 	       d->group.n_peers < d->config.replicas && !lacks_remembered_voter(d);
 }
 
-/** If the node remembers another group, silent members are likely its replicas, on stalled hosts.
- */
+/** If the node remembers another group, silent members may be its replicas on stalled hosts. */
 static cn_ns time_to_hear_members(const struct cn_durable *d)
 {
 	const uint64_t *remembered = d->reports.remembered.group;

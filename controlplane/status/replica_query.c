@@ -55,7 +55,8 @@ uint64_t cn_replica_query_lag(const struct cn_status *s, const struct cn_replica
 {
 	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 
-	if (condition == CN_REPLICA_IS_READY || condition == CN_REPLICA_UNREPORTED) {
+	if (condition == CN_REPLICA_IS_READY || condition == CN_REPLICA_UNREPORTED ||
+		cn_replica_query_is_copy(s, r)) {
 		return r->lag;
 	}
 	return CN_MAX(r->lag, g->index - r->index);
@@ -88,6 +89,17 @@ struct cn_logic_report cn_replica_query_logic(
 		sections.logic.verdict = CN_REPLIES_UNKNOWN;
 	}
 	return sections.logic;
+}
+
+bool cn_replica_query_is_fit(
+	const struct cn_status *s, const struct cn_status_replica *r, enum cn_replica_duty duty)
+{
+	struct cn_report_sections sections;
+
+	cn_replica_query_sections(s, r, &sections);
+	return cn_replica_query_is_copy(s, r) &&
+	       cn_is_fit(sections.fitness.doubts | cn_doubts_of_replies(sections.logic.verdict),
+		       duty);
 }
 
 uint32_t cn_replica_query_version(const struct cn_status *s, const struct cn_replica_group *g)
@@ -160,10 +172,9 @@ static bool passes(
 {
 	return cn_replica_query_is_copy(s, r) &&
 	       (f.since_ns == 0 || (r->reported_ns >= f.since_ns && r->ring == s->ring_seq)) &&
-	       (f.without == NULL ||
-		       (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
-			       cn_replica_query_logic(s, r).verdict != CN_REPLIES_PENDING &&
-			       !cn_ids_has(f.without->id, f.without->n, r->node)));
+	       (f.without == NULL || (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
+					     cn_replica_query_is_fit(s, r, CN_DUTY_VOUCH) &&
+					     !cn_ids_has(f.without->id, f.without->n, r->node)));
 }
 
 /** Counts the copies in the set that one replica names. An id that runs twice counts once. */

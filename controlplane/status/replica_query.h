@@ -109,6 +109,10 @@ bool cn_replica_query_is_non_voter(
 struct cn_logic_report cn_replica_query_logic(
 	const struct cn_status *s, const struct cn_status_replica *r);
 
+/** @return whether a replica is a copy, and has no doubt that bars it from this duty. @role any */
+bool cn_replica_query_is_fit(
+	const struct cn_status *s, const struct cn_status_replica *r, enum cn_replica_duty duty);
+
 /** @return the highest version of the logic that any replica's state has. @role any */
 uint32_t cn_replica_query_version(const struct cn_status *s, const struct cn_replica_group *g);
 

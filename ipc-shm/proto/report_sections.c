@@ -179,6 +179,18 @@ static void get_spans(struct cn_rd *rd, struct cn_report_sections *s)
 	}
 }
 
+static void put_fitness(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->fitness.doubts);
+	put_number(w, s->fitness.valid_until_s);
+}
+
+static void get_fitness(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->fitness.doubts = (uint32_t)get_number(rd);
+	s->fitness.valid_until_s = get_number(rd);
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
@@ -186,6 +198,7 @@ static const struct section {
 	void (*get)(struct cn_rd *rd, struct cn_report_sections *s);
 } sections[] = {
 	{CN_SECTION_LOGIC, put_logic, get_logic},
+	{CN_SECTION_FITNESS, put_fitness, get_fitness},
 	{CN_SECTION_SPANS, put_spans, get_spans},
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},

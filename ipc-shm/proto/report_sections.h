@@ -12,6 +12,7 @@
 #ifndef CN_REPORT_SECTIONS_H
 #define CN_REPORT_SECTIONS_H
 
+#include "ipc-shm/proto/report_fitness.h"
 #include "ipc-shm/proto/report_logic.h"
 #include "rings/base/durations.h"
 
@@ -30,6 +31,7 @@ enum cn_report_section_type {
 	CN_SECTION_SPANS = 3,
 	CN_SECTION_REFUSALS = 5,
 	CN_SECTION_ACTIVITY = 9,
+	CN_SECTION_FITNESS = 10,
 };
 
 enum cn_replica_time {
@@ -47,7 +49,7 @@ enum cn_election_cause {
 	CN_ELECT_LEAVE = 3,     /**< a replica has left */
 	CN_ELECT_TIMEOUT = 4,   /**< something was open, and nothing moved */
 	CN_ELECT_SUSPICION = 5, /**< the sequencer did not answer */
-	CN_ELECT_RESIGN = 6,    /**< the sequencer lags, is full or was removed */
+	CN_ELECT_RESIGN = 6,    /**< the sequencer lags, differs, is full or was removed */
 	CN_ELECT_HAND_OVER = 7, /**< the sequencer has stopped as planned */
 	CN_ELECT_TAKEOVER = 8,  /**< a writer replaces an idle sequencer */
 	CN_ELECT_MODE = 9,      /**< between direct and ordered epochs */
@@ -87,6 +89,7 @@ struct cn_report_sections {
 	struct cn_durations times[CN_TIME_N]; /**< of a durable replica, since its start */
 	struct cn_replica_activity activity;
 	struct cn_refusal_report refusals;
+	struct cn_fitness_report fitness;
 };
 
 /**

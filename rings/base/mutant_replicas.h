@@ -178,6 +178,21 @@
 	X(spans_majority_need_not_agree, "a replica is the odd one although all differ") \
 	X(spans_never_pending, "a new process counts for a stop before its replies are compared") \
 	X(spans_odd_is_copy, "a replica whose replies differ counts for a stop") \
+	X(spans_restart_acquits, "a difference is forgotten when the peers restart") \
+	X(fitness_odd_serves, "a replica that differs takes writes and serves clients") \
+	X(fitness_odd_donates, "a replica that differs gives a peer its snapshot") \
+	X(fitness_any_donor, "a replica asks a peer that differs for its snapshot") \
+	X(fitness_odd_leads, "a replica that differs stays the sequencer") \
+	X(fitness_odd_keeps_sessions, "nobody ends the sessions of a replica that differs") \
+	X(fitness_uncompared_fires, "timers fire before the replay is compared") \
+	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
+	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \
+	X(fitness_check_bars_majority, "a check in which all are outvoted stops all") \
+	X(durable_twin_catches_up, "a second process takes the place of a stalled voter") \
+	X(durable_donor_timeout_fixed, "a slow snapshot_begin() goes from donor to donor") \
+	X(failover_snapshot_retried_for_ever, "a slow snapshot goes from replica to replica") \
+	X(service_never_skips, "a follower with every write is trimmed for an election") \
+	X(service_skips_any_history, "a follower of another history skips to the snapshot") \
 	X(service_unfenced, "entries of a replaced connection still count") \
 	X(service_revives_session, "a session that has ended is begun again") \
 	X(access_never_revokes, "a session outlasts its name in all access files") \

@@ -69,6 +69,18 @@ static struct replies replies_of(const struct cn_status *s, const struct cn_repl
 	return ret;
 }
 
+static bool keeps_admitting_replica(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_stop_question *q)
+{
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		if (!cn_ids_has(q->nodes.id, q->nodes.n, r->node) &&
+			cn_replica_query_is_fit(s, r, CN_DUTY_ADMIT)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static enum cn_stop_answer check_group(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_stop_question *q, FILE *out)
 {
@@ -88,6 +100,12 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 	if (left >= majority && replies.stops_other && replies.keeps_suspect) {
 		(void)fprintf(out, "Group \"%s\" may have a replica with other rules.%s\n", g->name,
 			cn_replica_output_causes(s, g).text);
+		return CN_STOP_NO;
+	}
+	if (left >= majority && !keeps_admitting_replica(s, g, q)) {
+		(void)fprintf(out,
+			"Group \"%s\" would have no replica that clients can connect to.%s\n",
+			g->name, cn_replica_output_causes(s, g).text);
 		return CN_STOP_NO;
 	}
 	if (left >= majority) {

@@ -37,6 +37,7 @@ struct mirror {
 	uint64_t fetched;         /**< of the next copy's snapshot [bytes] */
 	cn_ns progress_at, check_at;
 	cn_ns refresh_at; /**< a failed connect holds the log up, so the next one waits */
+	uint64_t version; /**< the highest of the service's logic that the group has shown */
 	unsigned n_snapshots;
 	bool is_confirmed; /**< the group has shown in this run that it has the copy's last entry */
 	bool has_replaced;
@@ -138,6 +139,7 @@ static bool begin_snapshot(struct mirror *m, const struct cn_snapshot_info *snap
 
 static bool take_event(struct mirror *m, struct source *s, const struct coronet_client_event *e)
 {
+	m->version = CN_MAX(m->version, s->remote.protocol->follower.version);
 	if (e->type == CN_CLIENT_ENTRY) {
 		if (s == &m->log) {
 			confirm(m); /* the client has checked the chain */
@@ -319,6 +321,10 @@ static bool needs_snapshot(const struct mirror *m)
 	/* With no entry to come, only a snapshot shows the group's chain, or replaces damage. */
 	if (has_reached_target(m) && (!m->is_confirmed || found->damaged) &&
 		!CN_MUTANT(mirror_trusts_index)) {
+		return true;
+	}
+	/* The program in service may have dropped the rules of the snapshot's version. */
+	if (found->snapshot.protocol[CN_SNAPSHOT_VERSION] < m->version) {
 		return true;
 	}
 	/* A log that is still catching up would be replaced again and again. */

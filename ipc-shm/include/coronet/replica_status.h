@@ -34,6 +34,7 @@ enum coronet_replica_reason {
 	CORONET_REASON_OLD_NODE = 10,   /**< this node's daemon is too old for durable replicas */
 	CORONET_REASON_FEW_COPIES = 20, /**< in memory: a majority has yet to load the state */
 	CORONET_REASON_GROUP_FULL = 21, /**< in memory: `replicas` others are members */
+	CORONET_REASON_DIFFERS = 22,    /**< its state or replies are not the majority's */
 	/* The rest are final. */
 	CORONET_REASON_SETTINGS = 32, /**< invalid, or at odds with the directory or the group */
 	CORONET_REASON_IN_USE = 33,   /**< another process has the directory, or the id */

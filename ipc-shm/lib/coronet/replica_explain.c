@@ -329,8 +329,17 @@ static bool durable(
 		forgotten(t, s);
 		break;
 	case CORONET_REASON_ELECTION:
+		if (s->awaits_twin) {
+			add(t,
+				"Another process, which does not answer, is replica %" PRIu32
+				". Stop it, or give this one another id.",
+				s->base.id);
+			return false;
+		}
 		add(t, "The replicas are agreeing on the history.");
 		break;
+	case CORONET_REASON_DIFFERS:
+		return false; /* its warning says all */
 	case CORONET_REASON_CATCHING_UP:
 		catching_up(t, s);
 		break;
@@ -393,7 +402,11 @@ void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable
 	} else if (r->config.directory != NULL) {
 		if (status->warning != CN_WARNING_NONE && r->kind->error(r) == CS_OK) {
 			warn(t, r, status);
-			add(t, "%s", status->base.reason != CORONET_REASON_NONE ? " " : "");
+			add(t, "%s",
+				status->base.reason != CORONET_REASON_NONE &&
+						status->base.reason != CORONET_REASON_DIFFERS
+					? " "
+					: "");
 		}
 		if (durable(t, r, status) && status->text != NULL && status->text[0] != '\0') {
 			add(t, " Cause: %s", status->text);

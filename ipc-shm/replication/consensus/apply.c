@@ -16,7 +16,7 @@ void cn_durable_discard_state(struct cn_durable *d)
 
 	a->phase = CN_STATE_STALE;
 	a->point = (struct cn_log_point){0};
-	a->last_write = a->skip_to = a->stored = 0;
+	a->last_write = a->last_chain = a->skip_to = a->stored = 0;
 	d->snapshot.planned = false;
 	cn_durable_skip_digests(d);
 	cn_durable_discard_sessions(d);
@@ -47,7 +47,10 @@ void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
 	d->apply.point = info->point;
 	d->apply.voters = info->voters;
 	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
+	d->apply.last_chain =
+		cn_durable_snapshot_differs(info) ? 0 : info->protocol[CN_SNAPSHOT_LAST_CHAIN];
 	d->snapshot.base_len = d->apply.applied_len;
+	d->snapshot.delivered = d->service.sessions.state.delivered;
 	cn_sessions_adopt_version(&d->service.sessions, info);
 }
 
@@ -107,6 +110,9 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	d->service.sessions.output = e->index;
 	if (cn_durable_apply_to_sessions(d, e) && e->index > a->skip_to) {
 		deliver(d, e, is_own);
+	}
+	if (d->service.sessions.state.delivered == e->index) {
+		a->last_chain = e->chain;
 	}
 	if (d->config.service && e->index > a->skip_to) {
 		cn_spans_add(d, e->index, d->service.sessions.output - e->index);
@@ -298,7 +304,9 @@ static void renew(struct cn_durable *d)
 	struct cn_durable_apply *a = &d->apply;
 	const struct cn_snapshot_info *s = &d->log.snapshot;
 	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
-	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s);
+	/* A sole voter has nobody to ask, and is the majority now. */
+	bool differs = cn_durable_snapshot_differs(s) && !cn_durable_is_sole_voter(d);
+	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s) && !differs;
 
 	/* No peer's snapshot has come, and the program's refusal may have passed. */
 	if (a->rejected && d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d) &&
@@ -310,7 +318,7 @@ static void renew(struct cn_durable *d)
 	}
 	if (kept) {
 		cn_durable_adopt(d, s);
-	} else if (external || a->rejected) {
+	} else if (external || differs || a->rejected) {
 		a->phase = CN_STATE_STALE;
 		cn_durable_want_snapshot(d, s->point.index);
 	} else {

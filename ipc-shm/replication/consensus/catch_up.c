@@ -232,7 +232,7 @@ static void ask(struct cn_durable *d)
 			cn_durable_change_donor(d);
 		}
 	}
-	donor = cn_durable_choose_donor(d, index);
+	donor = cn_durable_choose_donor(d, index, CN_DUTY_VOTE);
 	if (donor == NULL) {
 		return; /* until a record shows one */
 	}

@@ -5,6 +5,7 @@
 
 #include "ipc-shm/replication/consensus/calls.h"
 #include "ipc-shm/replication/consensus/digest.h"
+#include "ipc-shm/replication/consensus/fitness.h"
 #include "ipc-shm/replication/consensus/meter.h"
 #include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
@@ -18,6 +19,10 @@
 
 /** The field of cn_snapshot_info.protocol with the index of the snapshot's last write. */
 #define CN_SNAPSHOT_LAST_WRITE 0
+/** The field with the chain of the last write that apply() has got; 0 before release 0.6.0. */
+#define CN_SNAPSHOT_LAST_CHAIN 3
+/** In that field: the state was known to differ. Such a snapshot is never sent. */
+#define CN_SNAPSHOT_DIFFERS UINT64_MAX
 
 struct cn_durable {
 	struct coronet_replica_config config;
@@ -54,11 +59,17 @@ struct cn_durable {
 	struct cn_durable_meter meter;
 	struct cn_durable_versions versions;
 	struct cn_durable_spans spans;
+	struct cn_durable_fitness fitness;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)
 {
 	return d->error == CS_OK;
+}
+
+static inline bool cn_durable_is_fit(const struct cn_durable *d, enum cn_replica_duty duty)
+{
+	return cn_is_fit(d->fitness.own.doubts, duty);
 }
 
 /** An election is decided, and its epoch has not ended. */
@@ -125,6 +136,11 @@ static inline bool cn_durable_has_open_read(const struct cn_durable *d)
 {
 	return d->reads.program.n_done != d->reads.program.n_asked ||
 	       d->reads.service.n_done != d->reads.service.n_asked;
+}
+
+static inline bool cn_durable_snapshot_differs(const struct cn_snapshot_info *info)
+{
+	return info->protocol[CN_SNAPSHOT_LAST_CHAIN] == CN_SNAPSHOT_DIFFERS;
 }
 
 static inline bool cn_durable_is_group(const uint64_t group[2])

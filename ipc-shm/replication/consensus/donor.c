@@ -8,7 +8,9 @@
 static void hold(struct cn_durable *d, struct cn_durable_peer *p, uint64_t index)
 {
 	p->hold_index = index;
-	p->hold_until = d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms));
+	/* Not `now`: snapshot_begin() may have taken longer than the timeout. */
+	p->hold_until =
+		d->host.clock(d->host.env) + cn_durable_paced(d, CN_MS(d->config.timeout_ms));
 }
 
 uint64_t cn_durable_unneeded(struct cn_durable *d)
@@ -129,12 +131,18 @@ static void end_transfer(struct cn_durable *d)
 	}
 }
 
+static bool may_donate(const struct cn_durable *d)
+{
+	return cn_durable_is_fit(d, CN_DUTY_SERVE) || CN_MUTANT(fitness_odd_donates);
+}
+
 static bool begin_transfer(struct cn_durable *d, struct cn_durable_peer *p)
 {
 	struct cn_durable_donor *o = &d->donor;
 
 	if (o->chunk.to != 0 || p->pull.n_received != 0 || d->apply.phase != CN_STATE_WHOLE ||
-		d->apply.point.index < CN_MAX(p->pull.min_index, d->apply.skip_to)) {
+		d->apply.point.index < CN_MAX(p->pull.min_index, d->apply.skip_to) ||
+		!may_donate(d)) {
 		return false;
 	}
 	/* An own snapshot gives way only once, or a failing peer would keep the log growing. */
@@ -180,7 +188,7 @@ static bool send_chunks(struct cn_durable *d)
 	struct cn_durable_donor *o = &d->donor;
 	struct cn_durable_peer *p = cn_durable_peer(d, o->chunk.to);
 
-	if (p == NULL || d->snapshot.reader != CN_READER_PEER ||
+	if (p == NULL || d->snapshot.reader != CN_READER_PEER || !may_donate(d) ||
 		cn_durable_reached(d, p->hold_until)) {
 		return false;
 	}

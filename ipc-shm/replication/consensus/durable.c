@@ -61,6 +61,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	d->apply.skip_to = d->apply.stored = config->own_state ? config->state_index : 0;
 	d->election.timeout = CN_TIME_ELECTION(d);
 	d->election.deadline = CN_NEVER;
+	d->fitness.own.doubts = config->service ? CN_DOUBT_UNCOMPARED : 0;
 	cn_durable_service_init(d);
 	return d;
 }
@@ -299,7 +300,7 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
 		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_digest_tick,
 		cn_direct_sequencer_tick, cn_durable_log_tick, cn_durable_health_tick,
-		cn_spans_tick, cn_direct_transmit};
+		cn_spans_tick, cn_durable_fitness_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->direct.late = now - cn_ns_min(now, d->wake_at);

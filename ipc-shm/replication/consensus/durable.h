@@ -83,6 +83,8 @@ struct cn_durable_status {
 	const char *service_fault;   /**< the subject of a warning about `listen`, keys or TLS */
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
+	bool awaits_twin; /**< it is not ready before another process with its id has gone */
+	uint32_t doubts;  /**< enum cn_replica_doubt */
 	enum cn_durable_difference difference;
 	struct cn_version_conflict conflict; /**< with CORONET_REASON_VERSION */
 	struct cn_logic_report replies;      /**< without the versions */
@@ -235,7 +237,7 @@ void cn_durable_report(
 /** Fills in the sections with times and activity. Call it for each report. @role owner */
 void cn_durable_report_meter(struct cn_durable *d, struct cn_report_sections *ret);
 
-/** Fills in the sections with the version, and with the hashes for the peers. @role owner */
+/** Fills in the sections with the fitness, the version, and the hashes for peers. @role owner */
 void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sections *ret);
 
 /** Asserts the invariants of the whole replica. @role owner */

@@ -42,6 +42,7 @@ void cn_durable_export_hold(struct cn_durable *d, uint64_t index)
 bool cn_durable_export_begin(struct cn_durable *d, struct cn_snapshot_info *ret)
 {
 	if (d->snapshot.reader != CN_READER_NONE ||
+		(!cn_durable_is_fit(d, CN_DUTY_VOUCH) && !CN_MUTANT(fitness_uncompared_backs_up)) ||
 		(!d->config.own_state && cn_durable_snapshot_is_due(d))) {
 		return false;
 	}
@@ -64,4 +65,16 @@ void cn_durable_export_end(struct cn_durable *d)
 	if (d->snapshot.reader == CN_READER_MIRROR) {
 		cn_durable_snapshot_close(d);
 	}
+}
+
+uint64_t cn_durable_export_start(const struct cn_durable *d, uint64_t next, uint64_t chain)
+{
+	const struct cn_snapshot_info *s = &d->log.snapshot;
+	const bool lacks_no_write = next > d->snapshot.delivered && next <= s->point.index &&
+				    (s->flags & CN_SNAPSHOT_SERVICE);
+
+	return lacks_no_write && (chain == 0 || chain == s->protocol[CN_SNAPSHOT_LAST_CHAIN] ||
+					 CN_MUTANT(service_skips_any_history))
+		       ? s->point.index + 1
+		       : next;
 }

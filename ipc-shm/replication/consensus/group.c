@@ -205,6 +205,27 @@ struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnati
 	return NULL;
 }
 
+/**
+ * The election in which both answer ends one of the two. Until then the other may be the voter on a
+ * stalled host, whose rank and vote a newcomer must not take by catching up.
+ */
+bool cn_durable_awaits_twin(const struct cn_durable *d)
+{
+	if (CN_LIKELY(d->window.epoch != 0) || CN_MUTANT(durable_twin_catches_up)) {
+		return false;
+	}
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+		if (p->id == d->log.state.replica &&
+			(r == NULL || cn_durable_same_group(r->commit.group, d->log.state.group))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool in_this_epoch(const struct cn_durable *d, const struct cn_durable_record *r)
 {
 	return r->epoch == d->election.epoch && r->proposer == d->election.proposer;
@@ -241,14 +262,16 @@ static uint32_t donor_position(struct cn_durable *d)
 	return p != NULL ? (uint32_t)(p - d->group.peers) : 0;
 }
 
-struct cn_durable_peer *cn_durable_choose_donor(struct cn_durable *d, uint64_t index)
+struct cn_durable_peer *cn_durable_choose_donor(
+	struct cn_durable *d, uint64_t index, enum cn_replica_duty duty)
 {
 	uint32_t from = donor_position(d);
 
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
 
-		if (in_this_epoch(d, &p->record) && p->record.logged >= index) {
+		if (in_this_epoch(d, &p->record) && p->record.logged >= index &&
+			(cn_durable_peer_is_fit(d, p, duty) || CN_MUTANT(fitness_any_donor))) {
 			d->catch_up.donor = p->incarnation;
 			return p;
 		}

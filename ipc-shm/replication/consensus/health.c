@@ -104,7 +104,7 @@ static enum cn_replica_warning slowness(const struct cn_durable *d)
 		return CN_WARNING_DISK;
 	}
 	/* A program that reads its events late does not know how far the commit is. */
-	if (cn_durable_reason(d) == CORONET_REASON_NONE &&
+	if (cn_durable_voter_reason(d) == CORONET_REASON_NONE &&
 		(!cn_durable_keeps_up(d, d->apply.point.index) || d->reports.echo_ns > lag)) {
 		return CN_WARNING_BEHIND;
 	}

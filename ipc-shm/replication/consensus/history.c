@@ -70,7 +70,8 @@ static void publish(struct cn_durable *d)
 	struct cn_durable_history *h = &d->history;
 	const struct cn_durable_record before = h->published;
 	struct cn_durable_record r = {.magic = CN_DURABLE_MAGIC,
-		.sound = log->state.mark == CN_MARK_NONE && log->stored.mark == CN_MARK_NONE,
+		.sound = log->state.mark == CN_MARK_NONE && log->stored.mark == CN_MARK_NONE &&
+			 !cn_durable_awaits_twin(d),
 		.id = log->state.replica,
 		.incarnation = d->host.incarnation,
 		.epoch = d->election.epoch,

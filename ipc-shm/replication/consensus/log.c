@@ -349,8 +349,9 @@ static void update_state(struct cn_durable *d)
 		return;
 	}
 	log->appending = true;
-	if (log->state.mark != CN_MARK_NONE && (log->last.index > d->history.base.index ||
-						       CN_MUTANT(durable_mark_cleared_early))) {
+	if (log->state.mark != CN_MARK_NONE && !cn_durable_awaits_twin(d) &&
+		(log->last.index > d->history.base.index ||
+			CN_MUTANT(durable_mark_cleared_early))) {
 		log->state.mark = CN_MARK_NONE;
 		log->n_failures = 0;
 		d->text[0] = '\0';

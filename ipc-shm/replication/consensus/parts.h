@@ -40,8 +40,12 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	const struct cn_durable_header *header, bool *ret_new);
 /** @return the peer of this incarnation, or NULL. @role owner */
 struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnation);
-/** @return the donor if its log has this index, else the next such peer, or NULL. @role owner */
-struct cn_durable_peer *cn_durable_choose_donor(struct cn_durable *d, uint64_t index);
+/** @return whether this process was never ready, and another in the view has its id. @role owner */
+bool cn_durable_awaits_twin(const struct cn_durable *d);
+/** @return the donor if it has this index and is fit, else the next such peer, or NULL. @role owner
+ */
+struct cn_durable_peer *cn_durable_choose_donor(
+	struct cn_durable *d, uint64_t index, enum cn_replica_duty duty);
 /** Has the next choice begin with another peer. @role owner */
 void cn_durable_change_donor(struct cn_durable *d);
 /** @return the record, own or a peer's, by which an id counts in this epoch; or NULL. @role owner
@@ -217,6 +221,8 @@ void cn_durable_service_tick(struct cn_durable *d);
 
 /* status.c */
 
+/** @return as cn_durable_reason(), but whether the replica differs does not count. @role owner */
+enum coronet_replica_reason cn_durable_voter_reason(const struct cn_durable *d);
 /** @return the latest set that this replica knows. @role owner */
 const struct cn_voters *cn_durable_known_voters(const struct cn_durable *d);
 /** @return the replicas in the view that have spoken, and this one. @role owner */

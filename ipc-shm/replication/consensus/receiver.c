@@ -5,6 +5,9 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
+/** The wait for a donor doubles so often: its snapshot_begin() may be slow. */
+#define DOUBLINGS_MAX 4u
+
 void cn_durable_want_snapshot(struct cn_durable *d, uint64_t min_index)
 {
 	struct cn_durable_receiver *r = &d->receiver;
@@ -102,7 +105,7 @@ static void begin(struct cn_durable *d)
 		return;
 	}
 	r->pull.min_index = CN_MAX(r->pull.min_index, d->log.snapshot.point.index);
-	donor = cn_durable_choose_donor(d, r->pull.min_index);
+	donor = cn_durable_choose_donor(d, r->pull.min_index, CN_DUTY_SERVE);
 	if (donor == NULL) {
 		return;
 	}
@@ -127,15 +130,23 @@ static void begin(struct cn_durable *d)
 static void go_on(struct cn_durable *d)
 {
 	struct cn_durable_receiver *r = &d->receiver;
+	const struct cn_durable_peer *donor = cn_durable_peer(d, r->pull.to);
 	uint64_t limit = r->pull.n_received + cn_durable_file_room(d);
 
 	cn_assert(r->phase == CN_RECEIVER_ACTIVE && r->pull.n_received <= r->pull.limit);
 	if (r->heard) {
 		r->heard = false;
-		r->deadline = d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms));
+		r->deadline =
+			d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms) << r->n_timeouts);
 	}
-	if (cn_durable_peer(d, r->pull.to) == NULL || cn_durable_reached(d, r->deadline) ||
-		(r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
+	if (cn_durable_reached(d, r->deadline)) {
+		r->n_timeouts +=
+			r->n_timeouts < DOUBLINGS_MAX && !CN_MUTANT(durable_donor_timeout_fixed);
+		cn_durable_receiver_give_up(d);
+	} else if (donor == NULL ||
+		   (!cn_durable_peer_is_fit(d, donor, CN_DUTY_SERVE) &&
+			   !CN_MUTANT(fitness_any_donor)) ||
+		   (r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
 		cn_durable_receiver_give_up(d);
 	} else if (limit >= r->pull.limit + CN_DURABLE_CHUNKS / 2 &&
 		   cn_durable_reached(d, d->catch_up.paced_until)) {
@@ -148,7 +159,7 @@ void cn_durable_receiver_tick(struct cn_durable *d)
 	struct cn_durable_receiver *r = &d->receiver;
 
 	if (!r->wanted && cn_durable_current(d)) {
-		r->n_attempts = 0;
+		r->n_attempts = r->n_timeouts = 0;
 	}
 	if (r->phase == CN_RECEIVER_IDLE) {
 		begin(d);

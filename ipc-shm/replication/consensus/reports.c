@@ -23,6 +23,17 @@ static struct cn_durable_report *entry_of(struct cn_durable_reports *all, uint32
 	return &all->of[all->n++];
 }
 
+const struct cn_durable_report *cn_durable_report_of(
+	const struct cn_durable *d, const struct cn_durable_peer *p)
+{
+	for (uint32_t i = 0; i < d->reports.n; i++) {
+		if (cn_durable_same_member(d->reports.of[i].member, p->member)) {
+			return &d->reports.of[i];
+		}
+	}
+	return NULL;
+}
+
 /** A log that ends in the epoch of a commit holds the committed entries, as far as it goes. */
 static void learn(struct cn_durable *d, const struct cn_commit_point *p)
 {
@@ -57,6 +68,8 @@ static void hear_peer(
 	*entry = (struct cn_durable_report){.member = sender,
 		.id = r->id,
 		.reason = r->reason,
+		.doubts = r->sections.fitness.doubts |
+			  cn_doubts_of_replies(r->sections.logic.verdict),
 		.is_copy = r->is_copy,
 		.has_clients = r->service.clients != 0,
 		.heard_at = d->host.clock(d->host.env),

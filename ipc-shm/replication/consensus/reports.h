@@ -10,6 +10,7 @@ struct cn_durable_report {
 	struct coronet_member member;
 	uint32_t id;
 	uint32_t reason;
+	uint32_t doubts; /**< enum cn_replica_doubt */
 	bool is_copy, has_clients;
 	cn_ns heard_at;
 	struct cn_commit_point commit;
@@ -43,6 +44,9 @@ struct cn_durable_health {
 
 /* reports.c */
 
+/** @return a peer's last report, or NULL. @role owner */
+const struct cn_durable_report *cn_durable_report_of(
+	const struct cn_durable *d, const struct cn_durable_peer *p);
 /** Forgets the reports of members that have left. @role owner */
 void cn_durable_reports_view(struct cn_durable *d, const struct coronet_view *view);
 /** Acts on the new reports, and on the own commit. @role owner */

@@ -170,6 +170,8 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 
 	return (struct cn_durable_standing){.ready = ready,
 		.serves = ready && !is_stuck(d) && cn_durable_keeps_up(d, d->apply.point.index),
+		.is_fit = cn_durable_is_fit(d, CN_DUTY_SERVE),
+		.vouches = ready && cn_durable_is_fit(d, CN_DUTY_VOUCH),
 		.leads = ready && leads(d),
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,
@@ -191,18 +193,18 @@ uint64_t cn_durable_n_open_calls(const struct cn_durable *d)
 bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 {
 	const struct cn_durable_peer *p = cn_durable_peer(d, incarnation);
+	const struct cn_durable_report *r = p != NULL ? cn_durable_report_of(d, p) : NULL;
 
-	for (uint32_t i = 0; p != NULL && i < d->reports.n; i++) {
-		const struct cn_durable_report *r = &d->reports.of[i];
-
-		/* Its age is measured by the own reports, which a ring that stands still holds too.
-		 */
-		if (cn_durable_same_member(r->member, p->member)) {
-			return (r->is_copy || r->has_clients) &&
-			       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
-		}
+	if (r == NULL) {
+		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id);
 	}
-	return p != NULL && cn_durable_is_voter(&d->history.voters, p->id);
+	/*
+	 * The reason decides, since release 0.5.0 serves although it differs. A report's age is
+	 * measured by the own reports, which a ring that stands still holds too.
+	 */
+	return (r->is_copy || r->has_clients) &&
+	       (r->reason != CORONET_REASON_DIFFERS || CN_MUTANT(fitness_odd_keeps_sessions)) &&
+	       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 }
 
 uint64_t cn_durable_group_time(const struct cn_durable *d)

@@ -21,9 +21,11 @@ struct cn_durable_observer {
 
 /** Where the replica stands. */
 struct cn_durable_standing {
-	bool ready;  /**< it takes writes */
-	bool serves; /**< and its own writes and reads move, and it keeps up */
-	bool leads;  /**< it is the first choice for entries that any replica could write */
+	bool ready;   /**< it takes writes */
+	bool serves;  /**< and its own writes and reads move, and it keeps up */
+	bool is_fit;  /**< for CN_DUTY_SERVE, whether or not it is ready */
+	bool vouches; /**< it is ready, and fit for CN_DUTY_VOUCH */
+	bool leads;   /**< it is the first choice for entries that any replica could write */
 	uint64_t incarnation;
 	uint64_t first;   /**< the lowest index of its log */
 	uint64_t applied; /**< an index */
@@ -34,6 +36,20 @@ struct cn_durable_standing {
 	bool is_busy;       /**< it has own writes or reads open, or entries to apply */
 	const struct cn_store_state *identity;
 };
+
+/** Which of the clients that a replica is set up for can complete a TLS handshake. */
+enum cn_handshakes {
+	CN_HANDSHAKES_ALL,
+	CN_HANDSHAKES_SOME, /**< those with a key, but none with a certificate */
+	CN_HANDSHAKES_NONE
+};
+
+/** @param valid_until_s as in struct cn_fitness_report. @role owner */
+void cn_durable_note_handshakes(
+	struct cn_durable *d, enum cn_handshakes which, uint64_t valid_until_s);
+
+/** @return whether a balancer should send new clients here, if the replica serves. @role owner */
+bool cn_durable_attracts_clients(const struct cn_durable *d);
 
 /** @return the replica's sessions. @role owner */
 struct cn_sessions *cn_durable_sessions(struct cn_durable *d);
@@ -91,6 +107,15 @@ void cn_durable_export_log(struct cn_durable *d, uint64_t index, void *buf);
 
 /** @return that read, with only applied entries in `len`; NULL while it is open. @role owner */
 const struct cn_store_request *cn_durable_exported_log(const struct cn_durable *d);
+
+/**
+ * For a follower of writes whose next entry is trimmed.
+ *
+ * @param chain of the entry before `next`; 0: the follower does not know it
+ * @return the index behind the snapshot, if the follower has each write in that; else `next`
+ * @role owner
+ */
+uint64_t cn_durable_export_start(const struct cn_durable *d, uint64_t next, uint64_t chain);
 
 /** Keeps the log behind this index, within the limit for peers; UINT64_MAX: none. @role owner */
 void cn_durable_export_hold(struct cn_durable *d, uint64_t index);

@@ -17,6 +17,8 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 		     (cn_sessions_upgraded(all) ? CN_SNAPSHOT_UPGRADED : 0);
 	info.protocol[CN_SNAPSHOT_VERSION] = all->version;
 	info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.last_write;
+	info.protocol[CN_SNAPSHOT_LAST_CHAIN] =
+		cn_durable_is_fit(d, CN_DUTY_SERVE) ? d->apply.last_chain : CN_SNAPSHOT_DIFFERS;
 	if (d->log.phase == CN_LOG_CREATING) {
 		/* A brought state takes the place of the log, so that others must fetch it. */
 		info.point = d->log.last;
@@ -170,17 +172,34 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	if (s->received) {
 		d->counters.snapshots_fetched++;
 		cn_durable_forget_positions(d);
+		s->delivered = UINT64_MAX;
 		s->base_len = d->apply.applied_len;
 		cn_durable_rematch(d);
 		return;
 	}
 	d->counters.snapshots_taken++;
 	s->yielded = false;
+	s->delivered = s->info_delivered;
 	s->base_len = s->info_len;
 	if (d->log.phase == CN_LOG_CREATING) {
 		d->log.phase = CN_LOG_OPEN;
 		cn_durable_adopt(d, &s->info);
 	}
+}
+
+/**
+ * The next start compares only what it replays, so the directory has to say if the state behind its
+ * snapshot differs. A snapshot from before this run was made by the rules that the others have.
+ */
+static bool is_mislabelled(const struct cn_durable *d)
+{
+	const bool differs = !cn_durable_is_fit(d, CN_DUTY_SERVE);
+
+	if (cn_durable_snapshot_differs(&d->log.snapshot)) {
+		return !differs;
+	}
+	return differs && (d->config.own_state || d->log.snapshot.point.index > d->spans.from) &&
+	       !CN_MUTANT(fitness_snapshot_acquits);
 }
 
 /** A snapshot is worth its cost once the log behind the last one is as long as that. */
@@ -195,9 +214,9 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 		return true;
 	}
 	/* A received snapshot is a second copy of a state that the program keeps itself. */
-	if (d->config.own_state && d->log.snapshot.point.index != 0 &&
-		!(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
-		!CN_MUTANT(durable_keeps_received)) {
+	if (is_mislabelled(d) || (d->config.own_state && d->log.snapshot.point.index != 0 &&
+					 !(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
+					 !CN_MUTANT(durable_keeps_received))) {
 		return d->apply.last_write != 0 &&
 		       d->apply.point.index >= d->log.snapshot.point.index &&
 		       d->apply.point.index <= d->log.safe;
@@ -222,6 +241,7 @@ static void take_external(struct cn_durable *d)
 		s->info = describe(d);
 		s->info.flags |= CN_SNAPSHOT_EXTERNAL;
 		s->info_len = d->apply.applied_len;
+		s->info_delivered = d->service.sessions.state.delivered;
 	}
 	if (d->apply.stored >= s->info.protocol[CN_SNAPSHOT_LAST_WRITE] ||
 		CN_MUTANT(durable_trims_unstored)) {
@@ -241,6 +261,7 @@ static void take(struct cn_durable *d)
 		return;
 	} else if (cn_durable_snapshot_open(d, CN_READER_DISK, &info)) {
 		s->info_len = d->apply.applied_len;
+		s->info_delivered = d->service.sessions.state.delivered;
 		cn_durable_file_begin(d, &info, false);
 	} else {
 		s->retry_at = d->now + cn_durable_backoff(d, ++s->n_failures);

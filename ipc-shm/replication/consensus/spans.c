@@ -13,8 +13,12 @@ void cn_spans_end_run(struct cn_durable *d)
 {
 	struct cn_durable_spans *s = &d->spans;
 
+	if (!d->config.service) {
+		return;
+	}
 	s->run = 0;
 	s->pending_until = 0;
+	s->verdict = (struct cn_logic_report){.verdict = CN_REPLIES_PENDING};
 	s->is_due = true;
 	s->n_changes++;
 	for (struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
@@ -93,6 +97,7 @@ void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sectio
 	const struct cn_durable_spans *s = &d->spans;
 	struct cn_spans_report *r = &ret->spans;
 
+	ret->fitness = d->fitness.own;
 	if (!d->config.service) {
 		return;
 	}
@@ -243,4 +248,7 @@ void cn_spans_tick(struct cn_durable *d)
 	}
 	s->verdict = cn_spans_judge(d);
 	s->n_changes += s->verdict.verdict != before;
+	if (s->verdict.verdict == CN_REPLIES_PENDING) {
+		(void)cn_durable_reached(d, s->pending_until);
+	}
 }

@@ -43,6 +43,23 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	return 2 * n > d->history.voters.n;
 }
 
+/** @return whether two other voters have found that they differ from each other */
+static bool peers_dispute(const struct cn_durable *d)
+{
+	const struct cn_spans_peer *const end = d->spans.peers + d->spans.n_peers;
+
+	for (const struct cn_spans_peer *a = d->spans.peers; a < end; a++) {
+		for (const struct cn_spans_peer *b = d->spans.peers; b < end; b++) {
+			if (cn_durable_is_voter(&d->history.voters, a->id) &&
+				cn_durable_is_voter(&d->history.voters, b->id) &&
+				match_by(a, b->id, b->heard.run) == CN_SPANS_DIFFERENT) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
 /** A comparison without a reply or a timer settles nothing once this replica has made one. */
 static bool is_settled(const struct cn_durable_spans *s, uint32_t id)
 {
@@ -102,6 +119,11 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 	const struct cn_durable_spans *s = &d->spans;
 	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
 
+	/* A peer that restarts behind a snapshot has no sums that show the difference again. */
+	if (s->verdict.verdict == CN_REPLIES_DIFFER && !peers_dispute(d) &&
+		!CN_MUTANT(spans_restart_acquits)) {
+		return s->verdict;
+	}
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
 		if (!cn_durable_is_voter(&d->history.voters, p->id)) {
 			continue;

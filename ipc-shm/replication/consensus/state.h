@@ -174,6 +174,7 @@ struct cn_durable_receiver {
 	bool heard;          /**< a chunk has come since the last tick */
 	uint64_t bytes;      /**< so far */
 	uint32_t n_attempts; /**< since the replica last had a current state */
+	uint32_t n_timeouts; /**< among those */
 	cn_ns deadline;      /**< IDLE: of the next attempt; ACTIVE: of the next chunk */
 };
 
@@ -206,10 +207,12 @@ struct cn_durable_snapshot {
 	bool full;    /**< the last write of a received one has met a full disk */
 	bool yielded; /**< an own one has given way to a peer's, and none was taken since */
 	struct cn_snapshot_info info;
-	uint64_t info_len;   /**< `applied_len` at that snapshot, */
-	uint64_t base_len;   /**< and at the last one */
-	bool planned;        /**< with own_state: `info` waits for cn_durable_stored() */
-	uint32_t n_failures; /**< of snapshots in a row */
+	uint64_t info_len;       /**< `applied_len` at that snapshot, */
+	uint64_t base_len;       /**< and at the last one */
+	uint64_t info_delivered; /**< the last index that apply() had got at that snapshot, */
+	uint64_t delivered;      /**< and at the last one; higher if that is not known */
+	bool planned;            /**< with own_state: `info` waits for cn_durable_stored() */
+	uint32_t n_failures;     /**< of snapshots in a row */
 	cn_ns retry_at;
 	struct cn_durable_io io, chunk_io[CN_DURABLE_CHUNKS];
 	uint64_t n_submitted, n_written; /**< chunks of all files */
@@ -222,6 +225,7 @@ struct cn_durable_apply {
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write or operation among them */
+	uint64_t last_chain;       /**< of the last one that apply() has got */
 	uint64_t applied_len;      /**< of all applied entries [bytes] */
 	uint64_t skip_to;      /**< with own_state: the state began with the writes up to here */
 	uint64_t stored;       /**< likewise: it is on the program's disk up to here */

@@ -62,7 +62,7 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 	return CORONET_REASON_ELECTION;
 }
 
-enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
+enum coronet_replica_reason cn_durable_voter_reason(const struct cn_durable *d)
 {
 	if (d->final_reason != CORONET_REASON_NONE) {
 		return d->final_reason;
@@ -71,7 +71,7 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 		return CORONET_REASON_DISK_FULL;
 	}
 	/* A write just before sessions begin could set no timer, and would have version 0. */
-	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted &&
+	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted && !cn_durable_awaits_twin(d) &&
 		      !cn_durable_service_is_due(d) &&
 		      d->service.sessions.version >= d->config.min_version)) {
 		return cn_durable_is_voter(&d->history.voters, d->log.state.replica)
@@ -101,6 +101,16 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 		return CORONET_REASON_NEW_GROUP;
 	}
 	return CORONET_REASON_ELECTION;
+}
+
+enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
+{
+	const enum coronet_replica_reason reason = cn_durable_voter_reason(d);
+
+	return reason != CORONET_REASON_NONE || cn_durable_is_fit(d, CN_DUTY_SERVE) ||
+			       CN_MUTANT(fitness_odd_serves)
+		       ? reason
+		       : CORONET_REASON_DIFFERS;
 }
 
 static uint32_t sequencer_id(const struct cn_durable *d)
@@ -141,7 +151,7 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 
 		ret->base.current += current;
 		ret->is_copy |= current && voters->ids[i] == d->log.state.replica &&
-				ret->base.reason == CORONET_REASON_NONE;
+				cn_durable_voter_reason(d) == CORONET_REASON_NONE;
 	}
 }
 
@@ -159,6 +169,8 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.disk_error = d->log.error,
 		.commit = d->reports.known,
 		.conflict = d->versions.conflict,
+		.doubts = d->fitness.own.doubts,
+		.awaits_twin = cn_durable_awaits_twin(d),
 		.counters = d->counters};
 	ret->base = (struct coronet_replica_status){
 		.state = reason == CORONET_REASON_NONE          ? CORONET_REPLICA_READY
@@ -186,7 +198,7 @@ uint64_t cn_durable_summary(const struct cn_durable_status *s)
 	/* Epochs, sets and changes only grow, so their sum changes with each. */
 	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->n_span_changes)
 		       << 32 |
-	       s->base.reason << 24 | s->voters.n << 16 | s->base.state << 12 |
+	       s->base.reason << 24 | s->voters.n << 16 | s->base.state << 12 | s->doubts << 9 |
 	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
 }
 

@@ -29,7 +29,7 @@ struct cn_durable_versions {
 	struct cn_version_conflict conflict;
 };
 
-/* upgrade.c */
+/* version_request.c */
 
 /** Notes an administrator's request, or its repetition. @return whether it is new. @role owner */
 bool cn_version_request_renew(struct cn_version_request *request, uint64_t nonce);
@@ -38,6 +38,9 @@ bool cn_version_request_is_open(struct cn_durable *d, struct cn_version_request 
 /** Sends the reply if one is due; `reply` has what is particular to its kind. @role owner */
 void cn_version_request_reply(
 	struct cn_durable *d, struct cn_version_request *request, struct cn_upgrade_reply reply);
+
+/* upgrade.c */
+
 /** Notes a request for an upgrade. @role owner */
 void cn_durable_on_upgrade_request(struct cn_durable *d, const struct cn_durable_request *request);
 /** @return whether the next proposal is of an upgrade; and then *ret. @role owner */

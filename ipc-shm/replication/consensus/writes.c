@@ -50,7 +50,7 @@ void cn_durable_writes_tick(struct cn_durable *d)
 {
 	struct cn_durable_window *w = &d->window;
 
-	if (!cn_durable_current(d)) {
+	if (!cn_durable_current(d) || cn_durable_awaits_twin(d)) {
 		return;
 	}
 	/* The state has all that earlier epochs have left, so what is still open was lost. */

@@ -89,35 +89,41 @@ static void send_follow(struct cn_service_client *c)
 	send_frame(c,
 		&(struct cn_service_frame){.kind = CN_SERVICE_FOLLOW,
 			.code = with_snapshot ? CN_START_WITH_SNAPSHOT : CN_START_AT_INDEX,
-			.number = CN_FOLLOW_KNOWS_VERSIONS,
+			.number = CN_FOLLOW_KNOWS_VERSIONS |
+				  (c->follower.mode == CN_FOLLOWER_WRITES ? CN_FOLLOW_MAY_SKIP : 0),
+			.serial = c->follower.last.chain,
 			.index = c->follower.next},
 		NULL);
 }
 
-cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from)
+static cs_error_t follow(struct cn_service_client *c, const struct cn_service_follower *follower)
 {
 	if (c->error != CS_OK || c->follower.mode != CN_FOLLOWER_OFF) {
 		return c->error != CS_OK ? c->error : CS_ERR_EXIST;
 	}
-	/* Only an index that is fixed now misses nothing that is committed before the replica
-	 * starts. */
-	c->follower = (struct cn_service_follower){.mode = CN_FOLLOWER_WRITES,
-		.next = from == CORONET_FOLLOW_NEW ? c->seen + 1 : from};
+	c->follower = *follower;
 	send_follow(c);
 	return CS_OK;
+}
+
+cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from)
+{
+	/* Only an index that is fixed now misses nothing that is committed before the replica
+	 * starts. */
+	return follow(c, &(struct cn_service_follower){.mode = CN_FOLLOWER_WRITES,
+				 .next = from == CORONET_FOLLOW_NEW ? c->seen + 1 : from});
 }
 
 cs_error_t cn_service_client_follow_after(
 	struct cn_service_client *c, uint64_t index, uint64_t chain)
 {
-	const cs_error_t err = index != 0 && index < CORONET_FOLLOW_NEW - 1
-				       ? cn_service_client_follow(c, index + 1)
-				       : CS_ERR_INVALID_PARAM;
+	struct cn_service_follower follower = {.mode = CN_FOLLOWER_WRITES, .next = index + 1};
 
-	if (err == CS_OK && !CN_MUTANT(failover_position_is_index)) {
-		c->follower.last = (struct cn_log_point){.index = index, .chain = chain};
+	if (!CN_MUTANT(failover_position_is_index)) {
+		follower.last = (struct cn_log_point){.index = index, .chain = chain};
 	}
-	return err;
+	return index != 0 && index < CORONET_FOLLOW_NEW - 1 ? follow(c, &follower)
+							    : CS_ERR_INVALID_PARAM;
 }
 
 void cn_service_client_mirror(struct cn_service_client *c, const struct cn_log_point *last)

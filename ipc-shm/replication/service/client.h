@@ -41,7 +41,10 @@ struct cn_service_follower {
 	 * that its snapshot may hold. 0: not known yet.
 	 */
 	uint64_t target;
-	uint64_t oldest; /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
+	uint64_t
+		version; /**< of the service's logic, at the last entry or snapshot that has come */
+	uint32_t n_timeouts; /**< while it waited for a snapshot */
+	uint64_t oldest;     /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
 };
 
 struct cn_service_client {

@@ -45,11 +45,24 @@ static cn_ns jitter(const struct cn_service_client *c, cn_ns time)
 
 /* Hearing the replica. */
 
+static bool awaits_snapshot(const struct cn_service_client *c)
+{
+	return c->phase == CN_PHASE_READY &&
+	       (c->follower.mode == CN_FOLLOWER_SNAPSHOT ||
+		       c->follower.mode == CN_FOLLOWER_CHUNKS) &&
+	       !CN_MUTANT(failover_snapshot_retried_for_ever);
+}
+
 /** A slow path gets more time, but a dead address must not use up the session's. */
 static cn_ns patience(const struct cn_service_client *c)
 {
 	const cn_ns timeout = timeout_of(c);
 
+	/* A replica in a slow snapshot_begin() looks like one that hangs, and so would the next. */
+	if (awaits_snapshot(c)) {
+		return CN_MAX(c->failover, CN_CLIENT_LONG_WAIT(timeout))
+		       << CN_MIN(c->follower.n_timeouts, DOUBLINGS_MAX);
+	}
 	return CN_MAX(c->failover,
 		c->phase == CN_PHASE_READY && c->suspicion != CN_QUERIES_TRUSTED
 			? CN_CLIENT_LONG_WAIT(timeout)
@@ -237,6 +250,7 @@ static void time_out(struct cn_service_client *c, cn_ns now)
 	const bool suspects = c->phase == CN_PHASE_READY && c->queries.n_done < c->queries.n_made &&
 			      !has_backlog(c) && !CN_MUTANT(failover_query_retried_for_ever);
 
+	c->follower.n_timeouts += awaits_snapshot(c);
 	cn_service_client_lose(c, now, CS_ERR_TRY_AGAIN, CN_CLIENT_NO_ANSWER);
 	if (suspects) {
 		cn_assert(c->suspicion != CN_QUERIES_FAILED);

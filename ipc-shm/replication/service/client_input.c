@@ -85,6 +85,7 @@ static enum cn_service_goodbye on_entry(struct cn_service_follower *o,
 	}
 	o->last = cn_entry_point(e);
 	o->next = e->index + 1;
+	o->version = f->number;
 	ret->index = e->index;
 	if (o->mode == CN_FOLLOWER_ENTRIES) {
 		ret->type = CN_CLIENT_ENTRY;
@@ -106,9 +107,16 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 
 	if (f->kind == CN_SERVICE_FOLLOWING && o->mode != CN_FOLLOWER_OFF) {
 		o->target = o->target != 0 ? o->target : f->index;
+		if (o->mode == CN_FOLLOWER_WRITES && f->number > o->next) {
+			o->next = f->number;
+			o->last = (struct cn_log_point){0}; /* the replica has checked the chain */
+		}
 	} else if (f->kind == CN_SERVICE_SNAPSHOT && o->mode == CN_FOLLOWER_SNAPSHOT) {
+		const struct cn_snapshot_info *info = (const void *)(f + 1);
+
 		o->mode = CN_FOLLOWER_CHUNKS;
-		o->last = ((const struct cn_snapshot_info *)(const void *)(f + 1))->point;
+		o->last = info->point;
+		o->version = info->protocol[CN_SNAPSHOT_VERSION];
 		o->next = o->last.index + 1;
 		ret->type = CN_CLIENT_SNAPSHOT;
 	} else if (f->kind == CN_SERVICE_CHUNK && o->mode == CN_FOLLOWER_CHUNKS) {

@@ -53,9 +53,16 @@ static void start(struct cn_service_connection *c)
 {
 	struct cn_service_feed *feed = &c->feed;
 	struct cn_server *s = c->server;
+	struct cn_service_frame following = {.kind = CN_SERVICE_FOLLOWING};
 	struct cn_snapshot_info info;
 
-	put(c, (struct cn_service_frame){.kind = CN_SERVICE_FOLLOWING}, NULL);
+	if (feed->may_skip && feed->next != CORONET_FOLLOW_OLDEST &&
+		feed->next < cn_server_oldest(s) && !CN_MUTANT(service_never_skips)) {
+		const uint64_t next = cn_durable_export_start(s->replica, feed->next, feed->chain);
+
+		following.number = feed->next = next >= cn_server_oldest(s) ? next : feed->next;
+	}
+	put(c, following, NULL);
 	feed->phase = CN_FEED_LOG;
 	if (feed->wants_snapshot) {
 		feed->next = s->standing.applied + 1;

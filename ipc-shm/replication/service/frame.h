@@ -67,6 +67,11 @@ enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
 
 /** In the `number` of FOLLOW: the client reads each entry's version from ENTRY's `number`. */
 #define CN_FOLLOW_KNOWS_VERSIONS 1u
+/**
+ * Likewise: the client needs only writes, and goes on at FOLLOWING's `number` if that is not 0.
+ * `serial` is the chain of its last entry, or 0.
+ */
+#define CN_FOLLOW_MAY_SKIP 2u
 
 /** Why a connection ends: the code of GOODBYE. */
 enum cn_service_goodbye {

@@ -93,8 +93,9 @@ void cn_server_answer(struct cn_server *s)
 	cn_ns began;
 	cn_ns now;
 
-	if (cn_list_empty(&s->answerable) || (has_other_work(s) && !CN_MUTANT(load_queries_first) &&
-						     !cn_server_reached(s, s->queries_at))) {
+	if (cn_list_empty(&s->answerable) || !s->standing.is_fit ||
+		(has_other_work(s) && !CN_MUTANT(load_queries_first) &&
+			!cn_server_reached(s, s->queries_at))) {
 		return;
 	}
 	now = began = cn_server_clock(s);

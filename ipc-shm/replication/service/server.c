@@ -231,7 +231,7 @@ bool cn_server_probe(struct cn_server *s)
 	 */
 	(void)cn_server_ask_read(s);
 	return s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS &&
-	       s->n_clients < s->host.limits.clients;
+	       s->n_clients < s->host.limits.clients && cn_durable_attracts_clients(s->replica);
 }
 
 /* A step. */

@@ -99,6 +99,8 @@ struct cn_service_connection {
 		enum { CN_FEED_OFF, CN_FEED_CONFIRMING, CN_FEED_SNAPSHOT, CN_FEED_LOG } phase;
 		bool wants_snapshot;
 		bool knows_versions;
+		bool may_skip;
+		uint64_t chain;        /**< as in FOLLOW */
 		uint64_t read;         /**< that the start waits for */
 		uint64_t next;         /**< an index */
 		uint64_t offset;       /**< in the server's `recent`, */

@@ -145,10 +145,13 @@ void cn_server_keep_entry(struct cn_server *s, const struct cn_entry *entry);
 /** Gives the followers their turn, if it is due. @role owner */
 void cn_server_feed(struct cn_server *s);
 
-/* timeouts.c */
+/* timers.c */
 
 /** Writes the entries of timers that are due. @role owner */
 void cn_server_fire_timers(struct cn_server *s);
+
+/* sweep.c */
+
 /** Ends silent connections and sessions, if a sweep is due. @role owner */
 void cn_server_sweep(struct cn_server *s);
 

@@ -15,7 +15,7 @@
 #define CN_CLIENT_PING_INTERVAL(timeout) ((timeout) / 4)
 /** A client that expects input sends a PING after so much silence: 125 ms. */
 #define CN_CLIENT_PROBE_AFTER(failover) ((failover) / 4)
-/** The wait for a replica that may be in a slow query(), or behind too long a backlog: 5 s. */
+/** The wait for a replica that may be in a slow callback, or behind too long a backlog: 5 s. */
 #define CN_CLIENT_LONG_WAIT(timeout) ((timeout) / 2)
 /** The pause after all addresses have failed doubles from the first to the longest: 1 s. */
 #define CN_CLIENT_FIRST_BACKOFF            CN_MS(5)

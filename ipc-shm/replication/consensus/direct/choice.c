@@ -51,7 +51,7 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 		return CN_DURABLE_PROPOSE;
 	}
 	p->passed_over = c->passed_over;
-	p->sequencer = c->volunteers ? d->host.incarnation : incumbent(d);
+	p->sequencer = c->candidate != 0 ? c->candidate : incumbent(d);
 	p->sequencer = p->sequencer != p->passed_over ? p->sequencer : 0;
 	return CN_DURABLE_PROPOSE_DIRECT;
 }
@@ -78,7 +78,8 @@ uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *vo
 
 void cn_direct_note_proposal(struct cn_durable *d)
 {
-	d->direct.choice.called = d->direct.choice.volunteers = false;
+	d->direct.choice.called = false;
+	d->direct.choice.candidate = 0;
 }
 
 void cn_direct_reset_choice(struct cn_durable *d)
@@ -131,6 +132,20 @@ static bool should_resign(const struct cn_durable *d)
 	}
 	return d->log.full ? h->commit > d->log.last.index
 			   : !cn_durable_keeps_up(d, d->log.last.index);
+}
+
+/** A sequencer that differs names its successor, or two such replicas could take turns. */
+static void resign_if_due(struct cn_durable *d)
+{
+	const struct cn_durable_peer *successor =
+		cn_durable_is_fit(d, CN_DUTY_SERVE) || CN_MUTANT(fitness_odd_leads)
+			? NULL
+			: cn_durable_fit_peer(d, CN_DUTY_SERVE);
+
+	if (successor != NULL || should_resign(d)) {
+		d->direct.choice.candidate = successor != NULL ? successor->incarnation : 0;
+		cn_direct_depose(d, CN_ELECT_RESIGN);
+	}
 }
 
 /** A write of the sequencer saves one hop. */
@@ -227,12 +242,10 @@ void cn_direct_choice_tick(struct cn_durable *d)
 	} else if (!cn_durable_in_epoch(d)) {
 		return;
 	} else if (e->sequencer == d->host.incarnation) {
-		if (should_resign(d)) {
-			cn_direct_depose(d, CN_ELECT_RESIGN);
-		}
+		resign_if_due(d);
 	} else if (should_take_over(d)) {
 		c->n_takeovers += c->n_takeovers < DOUBLINGS_MAX;
-		c->volunteers = true;
+		c->candidate = d->host.incarnation;
 		call_election(d, CN_ELECT_TAKEOVER);
 	} else if (cn_durable_is_voter(&d->history.voters, d->log.state.replica)) {
 		watch_sequencer(d);

@@ -70,7 +70,7 @@ struct cn_direct_sequencer {
 /** choice.c */
 struct cn_direct_choice {
 	uint64_t passed_over; /**< the incarnation that is not to be the next sequencer, or 0 */
-	bool volunteers;      /**< this replica is to name itself */
+	uint64_t candidate;   /**< the one that this replica is to name, or 0 */
 	bool called;          /**< an election, since the last winning proposal */
 	bool heard;           /**< of the working sequencer, since the last tick */
 	uint32_t n_pings;     /**< unanswered */

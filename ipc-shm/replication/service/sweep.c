@@ -1,43 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the server does as time passes. A connection's silence is counted in sweeps, not read from a
- * clock, so a replica that was frozen blames no client for that time.
+ * The sweep, which ends connections that are silent or do not read. Silence is counted in sweeps,
+ * not read from a clock, so a replica that was frozen blames no client for that time.
  */
 #include "ipc-shm/replication/service/server_parts.h"
-
-/** Timers that one commit fires, unless apply() is slow. */
-#define TIMER_BATCH 1024u
-
-_Static_assert(
-	TIMER_BATCH * sizeof(struct cn_service_op) <= CORONET_REQUEST_MAX, "they fit `scratch`");
-
-void cn_server_fire_timers(struct cn_server *s)
-{
-	const uint64_t due = cn_sessions_next_timer(s->sessions);
-	struct cn_service_op *ops = (void *)s->scratch;
-	uint64_t time_ns;
-	size_t n;
-
-	if (due == UINT64_MAX || !s->standing.ready || s->n_timers_open != 0) {
-		s->timers_due_at = CN_NEVER;
-		return;
-	}
-	time_ns = cn_durable_group_time(s->replica);
-	if (time_ns < due) {
-		(void)cn_server_reached(s, s->now + cn_ns_min(due - time_ns, s->host.limits.sweep));
-		return;
-	}
-	s->timers_due_at = cn_ns_min(s->timers_due_at, s->now);
-	if (!cn_server_reached(s, s->timers_due_at + cn_server_stand_in_delay(s))) {
-		return;
-	}
-	n = cn_sessions_due_timers(
-		s->sessions, time_ns, ops, (size_t)CN_MIN(s->standing.allowance, TIMER_BATCH));
-	while (s->n_timers_open < n &&
-		cn_server_write(s, &ops[s->n_timers_open], NULL, 0) == CS_OK) {
-		s->n_timers_open++;
-	}
-}
 
 /** An idle connection holds no buffer, and a busy one little more than it uses. */
 static void trim(const struct cn_service_connection *c, struct cn_buffer *b)
@@ -66,7 +32,9 @@ static void sweep_connection(struct cn_server *s, struct cn_service_connection *
 	if (c->requests.len != 0) {
 		cn_server_notify(c, false); /* other sessions may have made room for replies */
 	}
-	if (is_welcome && s->n_outage_sweeps == CN_SERVER_OUTAGE_SWEEPS) {
+	/* A replica that is behind for its slow snapshot_begin() must not give that snapshot up. */
+	if (is_welcome && s->n_outage_sweeps == CN_SERVER_OUTAGE_SWEEPS &&
+		!(c->feed.phase == CN_FEED_SNAPSHOT && s->standing.ready)) {
 		cn_server_goodbye(c, CN_GOODBYE_NOT_READY);
 	} else if (c->blocked >= c->timeout ||
 		   (c->feed.phase == CN_FEED_SNAPSHOT && c->blocked >= s->host.limits.greeting)) {

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Turns what is known against a replica into its doubts: the comparison of replies, the last
+ * `coronet replica check`, and the state of its TLS. No doubt touches its log or its vote.
+ */
+#include "ipc-shm/replication/consensus/fitness.h"
+
+#include "ipc-shm/replication/consensus/parts.h"
+
+void cn_durable_note_handshakes(
+	struct cn_durable *d, enum cn_handshakes which, uint64_t valid_until_s)
+{
+	d->fitness.handshakes = which;
+	d->fitness.own.valid_until_s = valid_until_s;
+}
+
+/** A check compares part by part, so each replica can be outvoted in some part. */
+static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
+{
+	const struct cn_durable_digests *all = &d->digests;
+	const struct cn_voters *voters = &d->history.voters;
+	bool is_odd = false;
+	uint32_t n_odd = 0;
+
+	for (uint32_t i = 0; i < all->n_verdicts; i++) {
+		if (all->verdicts[i].difference == CN_DIFFERENCE_ODD) {
+			is_odd |= all->verdicts[i].id == id;
+			n_odd += cn_durable_is_voter(voters, all->verdicts[i].id);
+		}
+	}
+	return is_odd && (2 * n_odd < voters->n || CN_MUTANT(fitness_check_bars_majority))
+		       ? CN_DOUBT_DIFFERS
+		       : 0;
+}
+
+void cn_durable_fitness_tick(struct cn_durable *d)
+{
+	struct cn_durable_fitness *f = &d->fitness;
+	const uint32_t doubts = cn_doubts_of_replies(d->spans.verdict.verdict) |
+				doubts_of_check(d, d->log.state.replica) |
+				(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
+
+	if (doubts != f->own.doubts) {
+		f->own.doubts = doubts;
+		cn_durable_wake(d, d->now);
+	}
+}
+
+bool cn_durable_peer_is_fit(
+	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty)
+{
+	const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+	return cn_is_fit((r != NULL ? r->doubts : 0) | doubts_of_check(d, p->id), duty);
+}
+
+const struct cn_durable_peer *cn_durable_fit_peer(
+	const struct cn_durable *d, enum cn_replica_duty duty)
+{
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+		if (r != NULL && r->is_copy && cn_durable_record_of(d, p->id) == &p->record &&
+			cn_durable_keeps_up(d, p->record.logged) &&
+			cn_durable_peer_is_fit(d, p, duty)) {
+			return p;
+		}
+	}
+	return NULL;
+}
+
+bool cn_durable_attracts_clients(const struct cn_durable *d)
+{
+	/* Clients with a key would have no replica left, if all certificates have expired. */
+	return cn_durable_is_fit(d, CN_DUTY_ADMIT) ||
+	       (cn_durable_is_fit(d, CN_DUTY_SERVE) &&
+		       d->fitness.handshakes == CN_HANDSHAKES_SOME &&
+		       cn_durable_fit_peer(d, CN_DUTY_ADMIT) == NULL);
+}

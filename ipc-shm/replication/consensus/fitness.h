@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The one judgement of what a replica is fit for; report_fitness.h has the doubts and duties. */
+#ifndef CN_DURABLE_FITNESS_H
+#define CN_DURABLE_FITNESS_H
+
+#include "ipc-shm/replication/consensus/service.h"
+#include "ipc-shm/replication/consensus/state.h"
+
+struct cn_durable_fitness {
+	struct cn_fitness_report own; /**< as of the last tick */
+	enum cn_handshakes handshakes;
+};
+
+/** Judges this replica. @role owner */
+void cn_durable_fitness_tick(struct cn_durable *d);
+
+/** @return whether a peer is fit, by its last report and the last check. @role owner */
+bool cn_durable_peer_is_fit(
+	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty);
+
+/** @return a voter that works in this epoch and is fit for the duty; or NULL. @role owner */
+const struct cn_durable_peer *cn_durable_fit_peer(
+	const struct cn_durable *d, enum cn_replica_duty duty);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Writes the entries that fire the program's timers. Every replica accepts such an entry, also for
+ * a timer that it does not have, so only one whose state is beyond doubt may write it.
+ */
+#include "ipc-shm/replication/service/server_parts.h"
+
+/** Timers that one commit fires, unless apply() is slow. */
+#define TIMER_BATCH 1024u
+
+_Static_assert(
+	TIMER_BATCH * sizeof(struct cn_service_op) <= CORONET_REQUEST_MAX, "they fit `scratch`");
+
+void cn_server_fire_timers(struct cn_server *s)
+{
+	const uint64_t due = cn_sessions_next_timer(s->sessions);
+	struct cn_service_op *ops = (void *)s->scratch;
+	const bool may_fire =
+		s->standing.vouches || (s->standing.ready && CN_MUTANT(fitness_uncompared_fires));
+	uint64_t time_ns;
+	size_t n;
+
+	if (due == UINT64_MAX || !may_fire || s->n_timers_open != 0) {
+		s->timers_due_at = CN_NEVER;
+		return;
+	}
+	time_ns = cn_durable_group_time(s->replica);
+	if (time_ns < due) {
+		(void)cn_server_reached(s, s->now + cn_ns_min(due - time_ns, s->host.limits.sweep));
+		return;
+	}
+	s->timers_due_at = cn_ns_min(s->timers_due_at, s->now);
+	if (!cn_server_reached(s, s->timers_due_at + cn_server_stand_in_delay(s))) {
+		return;
+	}
+	n = cn_sessions_due_timers(
+		s->sessions, time_ns, ops, (size_t)CN_MIN(s->standing.allowance, TIMER_BATCH));
+	while (s->n_timers_open < n &&
+		cn_server_write(s, &ops[s->n_timers_open], NULL, 0) == CS_OK) {
+		s->n_timers_open++;
+	}
+}

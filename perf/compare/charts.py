@@ -39,6 +39,10 @@ class Pair:
         theirs, ours = self.cells(results)
         return times_better(ours, theirs, self.figure)
 
+    def verdict(self, results: Results, slower: str) -> str:
+        theirs, ours = self.cells(results)
+        return verdict(ours, theirs, self.figure, "faster", slower)
+
 
 # The README begins with these: their ratios are far beyond what two runs differ by.
 FIRST_SCREEN = [
@@ -63,17 +67,18 @@ FURTHER = [
 HEADLINE = FIRST_SCREEN + FURTHER
 
 # The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
+# It takes the ratio; or, for a pause, {theirs} and {ours}. It must make sense without the others.
 CONTESTED = [
     Pair("On kernel sockets, Aeron's invoker answers {} faster than an embedded node", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
-    Pair("At the 99th percentile, the invoker answers {} faster", "",
+    Pair("At the 99th percentile, Aeron's invoker answers {} faster on kernel sockets", "",
          "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
     Pair("Aeron's driver process, which yields, answers {} faster than a daemon that sleeps", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
-         "rates", aeron.flood("1 KB", "two"), MESSAGES, "aeron-multicast", "embedded"),
+         "rates", aeron.flood("1 KB"), MESSAGES, "aeron-multicast", "embedded"),
     Pair("Where Coronet has no segmentation offload, Aeron with IP fragments leads: {} for 64 KB",
-         "", "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast",
+         "", "rates", aeron.flood("64 KB"), MESSAGES, "aeron-multicast",
          "embedded-no-offload"),
     Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
@@ -83,11 +88,12 @@ CONTESTED = [
          "durable", replicas.ONE, P99, "libraft"),
     Pair("Without a sync, libraft's 99th percentile is {} lower", "",
          "durable-variants", replicas.UNSYNCED, P99, "libraft"),
-    Pair("When the leader's host falls silent, etcd commits again {} sooner, with default timeouts",
-         "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
+    Pair("When the leader's host falls silent, etcd commits again after {theirs} and Coronet after "
+         "{ours}, with default timeouts", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
     Pair("In an idle ring of 32 nodes, Corosync sends {} fewer bytes, as Coronet adds heartbeats",
          "", "large", "32 nodes", large.IDLE_SENT),
-    Pair("In that ring, Corosync takes {} less CPU time", "", "large", "32 nodes", large.IDLE_CPU)]
+    Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
+         "", "large", "32 nodes", large.IDLE_CPU)]
 
 
 def unit(figure: str) -> str:
@@ -102,13 +108,20 @@ def headline(results: Results, pairs: list[Pair]) -> Table:
             peer = f"{SERIES[pair.peer].title}: {theirs} {unit(pair.figure)}"
             lines.append([f"{pair.title} ({pair.detail})", f"{ours} {unit(pair.figure)}",
                           peer if theirs.median else "",
-                          verdict(pair.ratio(results), "faster", "**slower**")])
+                          pair.verdict(results, "**slower**")])
     return lines
 
 
-def peers_ahead(results: Results) -> str:
-    return "\n".join(f"- {pair.title.format(factor(ratio))}." for pair in CONTESTED
-                     if (ratio := pair.ratio(results)) and ratio < 1 and not is_tie(ratio))
+def peers_ahead(results: Results, most: int | None = None) -> str:
+    """A list of the cases in which a peer leads by more than the spread, the furthest first."""
+    ahead = []
+    for pair in CONTESTED:
+        theirs, ours = pair.cells(results)
+        if (ratio := pair.ratio(results)) and ratio < 1 and not is_tie(ours, theirs):
+            ahead.append((ratio, pair.title.format(
+                factor(ratio), theirs=f"{theirs} {unit(pair.figure)}",
+                ours=f"{ours} {unit(pair.figure)}")))
+    return "\n".join(f"- {sentence}." for _, sentence in sorted(ahead)[:most])
 
 
 def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
@@ -122,8 +135,7 @@ def headline_bars(results: Results) -> str | None:
         if theirs.median and ours.median:
             groups[pair.title, pair.detail] = [
                 bar(SERIES[pair.peer], theirs.median, pair.figure),
-                bar(SERIES[CORONET], ours.median, pair.figure,
-                    verdict(pair.ratio(results), "faster", "slower"))]
+                bar(SERIES[CORONET], ours.median, pair.figure, pair.verdict(results, "slower"))]
     return plot.bars("Coronet beside its peers, on virtual devices",
                      "AF_XDP: two nodes. The rest: three, on kernel sockets.",
                      groups) if groups else None
@@ -133,9 +145,8 @@ def aeron_bars(results: Results) -> str | None:
     ours = {"embedded": plot.Series("Coronet, embedded", "blue"),
             "embedded-no-offload": plot.Series("the same without offload", "grey")}
     shown = [(("A peer's answer", "shorter is better"), "answer", aeron.ROUND_TRIP, P50)]
-    shown += [((f"{size} to {receivers}", "longer is better"), "rates",
-               aeron.flood(size, receivers), MESSAGES)
-              for receivers in aeron.RECEIVERS for size in SIZES]
+    shown += [((aeron.flood(size), "longer is better"), "rates", aeron.flood(size), MESSAGES)
+              for size in SIZES]
     groups = {}
     for title, section, case, figure in shown:
         sheet = results.get(section, Sheet())
@@ -173,11 +184,16 @@ def load_lines(results: Results) -> str | None:
 
 def failover_lines(results: Results) -> str | None:
     sizes = failover.RING_SIZES
+    killed = panel(results, failover.PAUSE, [("failover", failover.KILLED_BY_DEFAULT)])
+    larger = panel(results, large.PAUSE, [("large", large.of(n)) for n in sizes[1:]])
+    silent = panel(results, failover.PAUSE,
+                   [("failover", failover.on(n, failover.SILENT)) for n in sizes])
     return lines("Time without delivery after a failure",
                  "Milliseconds, with default settings; lower is better.",
-                 {fault.capitalize(): panel(results, failover.PAUSE,
-                                            [("failover", failover.on(n, fault)) for n in sizes])
-                  for fault in (failover.KILLED, failover.SILENT)},
+                 {failover.KILLED.capitalize(): {
+                     series: [*first, *(seconds and seconds * 1e3 for seconds in larger[series])]
+                     for series, first in killed.items()},
+                  failover.SILENT.capitalize(): silent},
                  plot.Axes("nodes", {float(n): str(n) for n in sizes}, True))
 
 

@@ -132,7 +132,8 @@ def measure(section: Section, args: argparse.Namespace) -> Sheet:
 
 
 def show(section: Section, sheet: Sheet) -> None:
-    table = [tables.aligned(tables.cells(section, sheet))] if sheet.samples else []
+    digits = results.DIGITS + 1  # counts repeat that well, and the engine is tuned by them
+    table = [tables.aligned(tables.cells(section, sheet, digits))] if sheet.samples else []
     print(*table, *tables.remarks(sheet), sep="\n")
     print(f"({sheet.seconds:.0f} s; the host's stalls: {stalls.text(sheet.stalls)})\n", flush=True)
 

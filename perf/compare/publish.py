@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Publishes perf/results/performance.json, a result of perf/compare/compare: it writes
-docs/performance.md and docs/reference/measurements.md from their templates beside this file, the
-plots in docs/img, and the headline of README.md.
+docs/performance.md, docs/reference/measurements.md and docs/internals/counts.md from their
+templates beside this file, the plots in docs/img, and the headline of README.md.
 
 If the result lacks a section, or is of a shortened run, no file is changed.
 """
@@ -17,13 +17,15 @@ from pathlib import Path
 import paths  # before the modules that need it
 import charts
 import results
-import stalls
 import tables
 from results import Results
 from sections import SECTIONS
 
 RESULT = "perf/results/performance.json"
 PAGE, FURTHER, IMAGES = "docs/performance.md", "docs/reference/measurements.md", "docs/img"
+PAGES = (PAGE, FURTHER, "docs/internals/counts.md")
+# How many of the cases in which a peer is ahead the README names.
+DEFEATS = 3
 
 
 def require_whole(found: Results) -> None:
@@ -43,13 +45,10 @@ def template(page: str) -> str:
 def section_block(name: str, found: Results, said: set[str]) -> str:
     """A section's table, and those of its remarks that no earlier section has `said`."""
     sheet = found[name]
-    table = (tables.markdown(tables.narrowed(tables.cells(SECTIONS[name], sheet)))
-             if sheet.samples else "")
-    remarks = [remark for remark in tables.remarks(sheet) if remark not in said]
-    if sheet.stalls.get("longest_ms"):
-        remarks.append(f"The host's own stalls: {stalls.text(sheet.stalls)}.")
+    table, remarks = tables.published(SECTIONS[name], sheet)
+    remarks += [remark for remark in tables.remarks(sheet) if remark not in said]
     said.update(note for note in sheet.notes if " is version " in note)
-    return "\n\n".join(filter(None, (table, " ".join(remarks))))
+    return "\n\n".join(filter(None, (tables.markdown(table) * (len(table) > 1), " ".join(remarks))))
 
 
 def origins(found: Results) -> str:
@@ -59,8 +58,11 @@ def origins(found: Results) -> str:
     if len(sections) == 1:
         (commit, machine), = sections
         return f"All figures are of commit {commit}, on {machine}."
+    usual = max(sections, key=lambda origin: len(sections[origin]))
+    del sections[usual]
     return tables.markdown([["sections", "commit", "machine"],
-                            *([", ".join(names), *origin] for origin, names in sections.items())])
+                            *([", ".join(names), *origin] for origin, names in sections.items()),
+                            ["all others", *usual]])
 
 
 def readme(root: Path, found: Results, machine: str) -> str:
@@ -69,7 +71,7 @@ def readme(root: Path, found: Results, machine: str) -> str:
              "Three nodes with encryption, in network namespaces that share "
              f"{machine.partition(',')[0]}. [More figures](#speed).")
     further = (f"{tables.markdown(charts.headline(found, charts.FURTHER))}\n\n"
-               f"The peers are ahead here:\n\n{charts.peers_ahead(found)}")
+               f"The peers are furthest ahead here:\n\n{charts.peers_ahead(found, DEFEATS)}")
     text = (root / "README.md").read_text(encoding="utf-8")
     for name, block in (("headline", first), ("further figures", further)):
         begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
@@ -92,14 +94,16 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         # A section that has not run is left out, with a sentence that introduces it by a colon.
         for name in SECTIONS.keys() - found.keys():
             text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + "}}\n\n", "", text)
-        text = re.sub(r"(?m)^### .*\n\n(?=##)", "", text)  # a heading of only such sections
+        text = re.sub(r"(?m)^(### .*\n\n(?=##)|## .*\n\n(?=## ))", "", text)  # and its heading
         blocks = {"machine": machine, "origins": origins(found), "ahead": charts.peers_ahead(found),
+                  "stalls": results.number(max(sheet.stalls.get("longest_ms", 0)
+                                               for sheet in found.values())),
                   **{f"{name}.svg": f"![{title}]({folder}/{name}.svg)" * (name in plots)
                      for name, (title, _) in charts.CHARTS.items()}}
         return re.sub(r"{{(.*?)}}", lambda m: blocks[m[1]] if m[1] in blocks
                       else section_block(m[1], found, said), text)
 
-    return {PAGE: fill(PAGE), FURTHER: fill(FURTHER), "README.md": readme(root, found, machine),
+    return {**{page: fill(page) for page in PAGES}, "README.md": readme(root, found, machine),
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}
 
 

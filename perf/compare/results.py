@@ -16,6 +16,8 @@ Figures = dict[str, float]
 SATURATED = math.inf
 # A figure whose turns lie further apart than this share of their median is marked.
 SPREAD_MAX = 0.15
+# The significant digits of a published figure: turns differ by more than that.
+DIGITS = 2
 RATE_UNITS = ("msg/s", "MB/s", "1/s")
 
 
@@ -29,10 +31,14 @@ def more_is_better(figure: str) -> bool:
     return split_unit(figure)[1] in RATE_UNITS
 
 
-def number(value: float) -> str:
-    """Three significant digits: turns differ by more than that."""
-    rounded = float(f"{value:.3g}")
-    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:.3g}"
+def is_pause(figure: str) -> bool:
+    """Whether the figure is a time without service after a fault."""
+    return split_unit(figure) in (("", "ms"), ("longest pause", "ms"), ("delay", "ms"))
+
+
+def number(value: float, digits: int = DIGITS) -> str:
+    rounded = float(f"{value:.{digits}g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
 
 
 @dataclass
@@ -49,22 +55,30 @@ class Cell:
         return None if value == SATURATED else value
 
     @property
+    def middle(self) -> list[float]:
+        """The samples in order. Of five or more, the highest and the lowest quarter are left out,
+        since they do not move the median."""
+        cut = len(self.samples) // 4 if len(self.samples) >= 5 else 0
+        return sorted(self.samples)[cut:len(self.samples) - cut]
+
+    @property
     def spread(self) -> float | None:
-        """The range of the samples as a share of their median. Of five or more, the highest and
-        the lowest are left out, since they do not move the median."""
-        kept = sorted(self.samples)[1:-1] if len(self.samples) >= 5 else self.samples
-        if len(kept) < 2 or not self.median:
+        """The range of the middle samples as a share of their median."""
+        if len(self.samples) < 2 or not self.median:
             return None
-        return (max(kept) - min(kept)) / self.median
+        return (self.middle[-1] - self.middle[0]) / self.median
 
     @property
     def unsteady(self) -> bool:
         return (self.spread or 0) > SPREAD_MAX
 
-    def __str__(self) -> str:
+    def text(self, digits: int = DIGITS) -> str:
         if self.median is not None:
-            return number(self.median) + "†" * self.unsteady
+            return number(self.median, digits) + "†" * self.unsteady
         return "void" if self.void else "saturated" if self.samples else ""
+
+    def __str__(self) -> str:
+        return self.text()
 
 
 @dataclass

@@ -20,6 +20,10 @@ CORONET, COROSYNC, BASELINE = "coronet", "corosync", "baseline"
 DAEMONS = {COROSYNC: "Corosync", BASELINE: "baseline", CORONET: "Coronet"}
 P50, P99 = "p50 [us]", "p99 [us]"
 QUICK_S = 0.1
+# For the README's figures: the turns, and the length of a sample [s]. A shared host drifts for
+# seconds at a time, so fewer or shorter ones do not repeat.
+HEADLINE_TURNS, HEADLINE_S = 9, 2.0
+NO_FAULT = "no fault"
 
 
 class Void(Exception):
@@ -155,3 +159,7 @@ class Section:
     ratios: tuple[Ratio, ...] = ()
     columns: Columns = Columns.SYSTEMS
     on_request: bool = False  # it runs only if --sections names it
+    # Cases and systems that are measured only to compare with. The manual leaves their figures out.
+    controls: tuple[str, ...] = ()
+    # If it is set, pauses occur without a fault too, and may be this long; see tables.noise_ms().
+    noise_ms: float | None = None

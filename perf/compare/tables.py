@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A section's figures as a table, for the manual and for the terminal."""
+"""A section's figures as a table, for the manual and for the terminal. The rules by which
+noise is kept out of both are here: verdict() for ratios, and noise_ms() for pauses."""
 
 from collections.abc import Iterable
+from dataclasses import replace
 
-from results import Cell, Sheet, more_is_better, number, split_unit
-from section import Columns, Ratio, Section
+from results import DIGITS, SPREAD_MAX, Cell, Sheet, is_pause, more_is_better, number, split_unit
+from section import BASELINE, NO_FAULT, Columns, Ratio, Section
 
 # Its first line has the columns' titles.
 Table = list[list[str]]
 COLUMNS_MAX = 6
+TIE, NOISE = "within the spread", "below the noise"
 
 
 def joined(parts: Iterable[object]) -> str:
@@ -42,45 +45,114 @@ def times_better(ours: Cell, theirs: Cell, figure: str) -> float | None:
 def factor(ratio: float) -> str:
     """A ratio or its inverse, whichever is at least 1."""
     ratio = max(ratio, 1 / ratio)
-    return (number(ratio) if ratio >= 10 else f"{ratio:.{1 if ratio >= 2 else 2}f}") + "×"
+    return (number(ratio) if ratio >= 9.95 else f"{ratio:.1f}") + "×"
 
 
-def is_tie(ratio: float) -> bool:
-    """Whether factor() rounds the ratio to 1."""
-    return factor(ratio) == factor(1)
+def is_tie(ours: Cell, theirs: Cell) -> bool:
+    """Whether the turns overlap, or the medians differ by no more than the larger spread. A single
+    trial counts as having the spread SPREAD_MAX. Both medians must be above 0."""
+    low, high = sorted((ours, theirs), key=lambda cell: cell.median or 0)
+    assert low.median and high.median
+    ratio = high.median / low.median
+    spread = max(SPREAD_MAX if cell.spread is None else cell.spread for cell in (low, high))
+    return low.middle[-1] >= high.middle[0] or ratio <= 1 + spread or factor(ratio) == factor(1)
 
 
-def verdict(ratio: float | None, better: str = "better", worse: str = "worse") -> str:
-    """A ratio with its direction in a word, because a bare 0.80 reads as a win or as a loss."""
-    if not ratio:
+def verdict(ours: Cell, theirs: Cell, figure: str, better: str = "better",
+            worse: str = "worse") -> str:
+    """A ratio with its direction in a word, because a bare 0.8 reads as a win or as a loss.
+    Pauses have none: one of the two is a timeout, so the ratio would only restate a setting."""
+    ratio = times_better(ours, theirs, figure)
+    if not ratio or is_pause(figure):
         return ""
-    if is_tie(ratio):
-        return "equal"
-    return f"{factor(ratio)} {better if ratio > 1 else worse}"
+    return TIE if is_tie(ours, theirs) else f"{factor(ratio)} {better if ratio > 1 else worse}"
 
 
-def cells(section: Section, sheet: Sheet) -> Table:
-    def values(case: str, system: str, figures: list[str]) -> str:
-        return joined(sheet.cell(case, system, figure) for figure in figures)
+def noise_ms(section: Section, sheet: Sheet) -> float | None:
+    """The longest pause that needs no fault to explain it: the section's own bound, the host's
+    longest stall, or the longest pause of the case NO_FAULT. None if the section has no bound."""
+    if section.noise_ms is None:
+        return None
+    calm = [ms for system in sheet.samples.get(NO_FAULT, {})
+            for figure in sheet.figures(NO_FAULT)
+            if (ms := sheet.cell(NO_FAULT, system, figure).median)]
+    return max(section.noise_ms, sheet.stalls.get("longest_ms", 0), *calm)
+
+
+def constants(section: Section, sheet: Sheet) -> dict[str, float]:
+    """The figures that are the same for every system in three or more cases, and in all."""
+    if section.columns is not Columns.FIGURES or len(sheet.samples) < 3:
+        return {}
+    found = {}
+    for figure in sheet.figures(next(iter(sheet.samples))):
+        values = {sheet.cell(case, system, figure).median
+                  for case, systems in sheet.samples.items() for system in systems}
+        if len(values) == 1 and (value := values.pop()) is not None:
+            found[figure] = value
+    return found
+
+
+def cells(section: Section, sheet: Sheet, digits: int = DIGITS,
+          hidden: Iterable[str] = ()) -> Table:
+    """`hidden` names cases, systems and figures that get no line or column."""
+    def value(case: str, system: str, figure: str) -> str:
+        cell = sheet.cell(case, system, figure)
+        is_noise = (noise is not None and is_pause(figure) and case != NO_FAULT
+                    and cell.median is not None and cell.median <= noise)
+        return NOISE if is_noise else cell.text(digits)
 
     def compared(case: str, ratio: Ratio, figures: list[str]) -> str:
-        return joined(verdict(times_better(sheet.cell(case, ratio.system, figure),
-                                           sheet.cell(case, ratio.other, figure), figure))
-                      for figure in figures)
+        return joined(verdict(sheet.cell(case, ratio.system, figure),
+                              sheet.cell(case, ratio.other, figure), figure) for figure in figures)
 
-    systems = {system: title for system, title in section.systems.items() if sheet.has(system)}
+    noise, hidden = noise_ms(section, sheet), set(hidden)
+    systems = {system: title for system, title in section.systems.items()
+               if sheet.has(system) and system not in hidden}
     if section.columns is Columns.FIGURES:
-        every = list(dict.fromkeys(name for case in sheet.samples for name in sheet.figures(case)))
+        every = list(dict.fromkeys(name for case in sheet.samples for name in sheet.figures(case)
+                                   if name not in hidden))
         return [[" / ".join(systems.values()) if len(systems) > 1 else "", *every],
-                *([case, *(joined(sheet.cell(case, system, figure) for system in systems)
+                *([case, *(joined(value(case, system, figure) for system in systems)
                            if figure in (sheet.figures(case) or every) else "" for figure in every)]
-                  for case in sheet.samples)]
-    ratios = [ratio for ratio in section.ratios if {ratio.system, ratio.other} <= set(systems)]
+                  for case in sheet.samples if case not in hidden)]
+    ratios = [ratio for ratio in section.ratios
+              if sheet.has(ratio.system) and sheet.has(ratio.other)]
     table = [["", *systems.values(), *(ratio.title for ratio in ratios)],
-             *([label, *(values(case, system, figures) for system in systems),
+             *([label, *(joined(value(case, system, figure) for figure in figures)
+                         for system in systems),
                 *(compared(case, ratio, figures) for ratio in ratios)]
-               for label, case, figures in by_unit(sheet))]
+               for label, case, figures in by_unit(sheet) if case not in hidden)]
     return list(map(list, zip(*table))) if section.columns is Columns.CASES else table
+
+
+def published(section: Section, sheet: Sheet) -> tuple[Table, list[str]]:
+    """The manual's table, and the sentences that take the place of what it leaves out. The manual
+    is about one build, so it has no baseline."""
+    sheet = replace(sheet, samples={
+        case: ours for case, systems in sheet.samples.items()
+        if (ours := {name: of for name, of in systems.items() if name != BASELINE})})
+    same = constants(section, sheet)
+    table = cells(section, sheet, hidden=(*section.controls, *same))
+    said = [f"{figure.capitalize()}: {number(value)} in each case."
+            for figure, value in same.items()]
+    head, *body = table
+    quiet = [line for line in body if set(line[1:]) - {""} == {NOISE}]
+    if any(NOISE in text for line in body for text in line):
+        said.append(f"The noise is {number(noise_ms(section, sheet) or 0)} ms.")
+    if quiet:
+        cases = (split_unit(line[0])[0].removesuffix(", delay") for line in quiet)
+        said.append(f"{NOISE.capitalize()}: {'; '.join(cases)}.")
+    return narrowed(one_unit([head, *(line for line in body if line not in quiet)])), said
+
+
+def one_unit(table: Table) -> Table:
+    """The table, with the unit in its corner if all of three or more lines have the same."""
+    head, *body = table
+    units = {split_unit(line[0])[1] for line in body}
+    if head[0] or len(body) < 3 or len(units) != 1 or "" in units:
+        return table
+    return [[f"[{units.pop()}]", *head[1:]],
+            *([split_unit(line[0])[0], *line[1:]] for line in body)]
 
 
 def remarks(sheet: Sheet) -> list[str]:

@@ -25,7 +25,7 @@ import results  # noqa: E402
 import tables  # noqa: E402
 import testbed  # noqa: E402
 from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
-from section import CORONET, COROSYNC, P50, P99, Void  # noqa: E402
+from section import BASELINE, CORONET, COROSYNC, NO_FAULT, P50, P99, Void  # noqa: E402
 from sections import SECTIONS  # noqa: E402
 
 
@@ -116,12 +116,13 @@ class Statistics(unittest.TestCase):
 
     def test_a_spread_above_15_percent_is_marked(self):
         for samples, text in (([100, 110, 96], "100"), ([100, 110, 94], "100†"), ([100], "100"),
+                              ([1, 2, 96, 99, 100, 101, 110, 800, 900], "100"),
                               ([1, 96, 100, 110, 900], "100"), ([90, 94, 100, 110, 111], "100†")):
             self.assertEqual(str(Cell(samples)), text)
 
-    def test_numbers_have_three_digits(self):
-        self.assertEqual([number(x) for x in (0.12345, 99.96, 999.9, 1234567)],
-                         ["0.123", "100", "1,000", "1,230,000"])
+    def test_numbers_have_two_digits(self):
+        self.assertEqual([number(x) for x in (0.12345, 98.3, 99.96, 745.5, 1234567)],
+                         ["0.12", "98", "100", "750", "1,200,000"])
 
     def test_the_file_keeps_saturated_and_void_turns(self):
         sheet = Sheet()
@@ -133,6 +134,82 @@ class Statistics(unittest.TestCase):
             results.save(path, {"load": sheet})
             self.assertIn("[1.5, null, 2]", path.read_text(encoding="utf-8"))
             self.assertEqual(results.load(path), {"load": sheet})
+
+
+def sheet_of(figure: str, cases: dict[str, dict[str, float]], stall_ms: float = 0) -> Sheet:
+    """One trial of each system in each case."""
+    sheet = Sheet(stalls={"longest_ms": stall_ms})
+    for case, systems in cases.items():
+        for system, value in systems.items():
+            sheet.add(case, system, {figure: value})
+    return sheet
+
+
+class Noise(unittest.TestCase):
+    def test_no_ratio_within_the_spread(self) -> None:
+        for ours, theirs, said in (
+                ([99, 100, 101], [109, 110, 111], "1.1× better"),
+                ([109, 110, 111], [99, 100, 101], "1.1× worse"),
+                ([99, 100, 101], [100, 300, 301], tables.TIE),  # the turns overlap
+                ([70, 100, 101], [119, 120, 121], tables.TIE),  # the spread is 31 %
+                ([100, 100], [102, 102], tables.TIE),  # it would read 1.0×
+                ([100], [114], tables.TIE), ([100], [120], "1.2× better"),
+                ([10], [99.9], "10× better"), ([10], [538], "54× better"),
+                ([0], [5], ""), ([SATURATED], [5], "")):
+            self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), said, (ours, theirs))
+
+    def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
+        for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
+            self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
+        self.assertEqual(charts.headline(made_up_result(), charts.FIRST_SCREEN)[-1][1:],
+                         ["20 ms", "Corosync: 80 ms", ""])
+
+    def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
+        sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
+                                        "hang": {"etcd": 1590, CORONET: 19.5}}, 19.5)
+        self.assertEqual(tables.published(SECTIONS["majority"], sheet), (
+            [["", "etcd", "Coronet"], ["hang, delay [ms]", "1,600", "below the noise"]],
+            ["The noise is 20 ms.", "Below the noise: cut."]))
+
+    def test_so_is_one_no_longer_than_without_a_fault(self) -> None:
+        sheet = sheet_of("[ms]", {NO_FAULT: {CORONET: 22}, "stop": {CORONET: 21},
+                                  "silence": {CORONET: 23}}, 5)
+        self.assertEqual(tables.published(SECTIONS["leader"], sheet), (
+            [["", "Coronet"], ["silence [ms]", "23"]],
+            ["The noise is 22 ms.", "Below the noise: stop."]))
+
+    def test_other_figures_are_not(self) -> None:
+        for name, figure in (("majority", "catches up [s]"), ("recovery", "[ms]")):
+            sheet = sheet_of(figure, {"case": {CORONET: 5}}, 99)
+            table, said = tables.published(SECTIONS[name], sheet)
+            self.assertEqual((table[1][1], said), ("5", []))
+
+    def test_a_figure_that_never_differs_becomes_a_sentence(self) -> None:
+        sheet = sheet_of("longest pause [ms]", {"a": {CORONET: 4}, "b": {CORONET: 5},
+                                                "c": {CORONET: 6}})
+        for case in "abc":
+            sheet.add(case, CORONET, {"changes": 1})
+        table, said = tables.published(SECTIONS["kills"], sheet)
+        self.assertEqual((table[0], said),
+                         (["", "longest pause [ms]"], ["Changes: 1 in each case."]))
+        sheet.add("c", CORONET, {"changes": 2})
+        self.assertIn("changes", tables.published(SECTIONS["kills"], sheet)[0][0])
+
+    def test_a_control_and_the_baseline_get_no_column(self) -> None:
+        sheet = sheet_of(P50, {"one": {"own": 100, BASELINE: 300, CORONET: 150}})
+        self.assertEqual(tables.published(SECTIONS["service"], sheet)[0],
+                         [["", "Coronet", "against the own write"],
+                          ["one, p50 [us]", "150", "1.5× worse"]])
+        self.assertIn("baseline", tables.cells(SECTIONS["service"], sheet)[0])
+
+    def test_peers_are_ahead_only_beyond_the_spread_and_the_furthest_is_first(self) -> None:
+        found = made_up_result()
+        found["answer"].samples["round trip"]["aeron"] = {P50: [19], P99: [10]}
+        found["leader"].samples["its host falls silent"]["etcd"]["[ms]"] = [5]
+        first, second = charts.peers_ahead(found).splitlines()
+        self.assertIn("after 5 ms and Coronet after 20 ms", first)
+        self.assertRegex(second, "99th percentile.* 2.0× faster")
+        self.assertEqual(charts.peers_ahead(found, 1), first)
 
 
 class Publishing(unittest.TestCase):
@@ -157,11 +234,11 @@ class Publishing(unittest.TestCase):
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
         found["rdma"] = Sheet(machine="another", commit="0123abcd", skipped="there is no guest")
         self.store_and_publish(found)
-        for part in ("| 49,400 msg/s | Corosync: 12,300 msg/s | 4.0× faster |",
+        for part in ("| 49,000 msg/s | Corosync: 12,000 msg/s | 4.0× faster |",
                      "2 cores of X. ", "## Using it"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
-                     "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |  |",
+                     "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |\n",
                      "| Coronet, daemon | 20 / - |", "`coronet init` | 80 / 20 |",
                      "Not measured: there is no guest.", "| `rdma` | 0123abcd | another |"):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
@@ -171,15 +248,11 @@ class Publishing(unittest.TestCase):
 
     def test_a_loss_is_called_one(self):
         found = made_up_result()
-        found["durable"].samples["one in flight"]["libraft"][P50] = [16]
+        found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
         self.store_and_publish(found)
-        self.assertIn("| 20 µs | libraft: 16 µs | 1.25× **slower** |", self.text("README.md"))
-        self.assertIn("| 1.25× worse / 4.0× better |", self.text(publish.PAGE))
-        self.assertRegex(charts.peers_ahead(found), r"^(- libraft .* 1.25× faster .*\n?){2}$")
-
-    def test_a_tie_is_called_one(self):
-        self.assertEqual([tables.verdict(ratio) for ratio in (0.997, 1, 1.01)],
-                         ["equal", "equal", "1.01× better"])
+        self.assertIn("| 20 µs | libraft: 12 µs | 1.6× **slower** |", self.text("README.md"))
+        self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))
+        self.assertRegex(charts.peers_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
 
     def test_one_commit_needs_no_table(self):
         found = {name: Sheet(machine="X", commit="0123abcd") for name in ("cmap", "load")}
@@ -194,9 +267,12 @@ class Publishing(unittest.TestCase):
         del found["soak"], found["alarms"]
         self.store_and_publish(found)
         self.assertNotIn("Soaks", self.text(publish.FURTHER))
+        del found["apis"], found["neighbours"]
+        self.store_and_publish(found)
+        self.assertNotIn("## Clients", self.text(publish.FURTHER))
 
     def test_the_pages_have_each_section_once(self):
-        template = publish.template(publish.PAGE) + publish.template(publish.FURTHER)
+        template = "".join(map(publish.template, publish.PAGES))
         self.assertEqual([name for name in SECTIONS if template.count(f"{{{{{name}}}}}") != 1], [])
 
     def test_a_partial_or_shortened_run_changes_nothing(self):

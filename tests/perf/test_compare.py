@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of perf/compare/compare comes to its end without a void turn, and the result can be
-published. Reports figures; judges none. A run takes over half an hour, so without --full it has
+published. Reports figures; judges none. A run takes over an hour, so without --full it has
 the --quick form. The environment's AERON_BUILD, if it is set, is passed as --aeron.
 
 Called by tests/run --full: test_compare.py --build DIR [--full].
@@ -39,6 +39,7 @@ def main():
         command += [] if args.full else ["--quick"]
         command += ["--aeron", os.environ["AERON_BUILD"]] if "AERON_BUILD" in os.environ else []
         subprocess.run(command, check=True)
+        subprocess.run([*command, "--sections", "apis", "neighbours"], check=True)  # on request
         subprocess.run([ROOT / "perf/compare/publish.py", "--root", tree, "--draft"], check=True)
         sheets = json.loads(result.read_text(encoding="utf-8"))
     empty = {name for name, sheet in sheets.items() if not sheet["samples"]}

@@ -13,12 +13,12 @@ from testbed import VETH, Setup, Testbed
 ROUND_TRIP = "round trip"
 NO_OFFLOAD = {"udp_offload": "no"}
 FRAGMENTS = {**NO_OFFLOAD, "netmtu": "65000"}
-RECEIVERS = {"one": 1, "two": 2}
 AERONS = ("aeron", "aeron-fragments", "aeron-multicast", "aeron-driver")
 
 
-def flood(size: str, receivers: str) -> str:
-    return f"{size} to {receivers}"
+def flood(size: str) -> str:
+    """The section xdp has the rates to one receiver."""
+    return f"{size} to two"
 
 
 def coronets(run: Run, bed: Testbed) -> dict[str, Contender]:
@@ -54,13 +54,10 @@ def rates(run: Run) -> None:
             every |= {"aeron": aeron(), "aeron-fragments": aeron(AERON_FRAGMENTED),
                       "aeron-multicast": aeron(AERON_FRAGMENTED, multicast=True),
                       "aeron-driver": aeron(AERON_FRAGMENTED, invoker=False)}
+        contenders = {name: every[name] for name in RATES.systems if name in every}
         for _ in run.turns():
-            for word, receivers in RECEIVERS.items():
-                # Multicast saves nothing with one receiver.
-                contenders = {name: every[name] for name in RATES.systems if name in every
-                              and (receivers > 1 or "multicast" not in name)}
-                one_turn(run, contenders, 1 + receivers,
-                         {flood(name, word): str(size) for name, size in SIZES.items()}, 0.3)
+            one_turn(run, contenders, 3,
+                     {flood(name): str(size) for name, size in SIZES.items()}, 0.3)
 
 
 ANSWERS = Section(
@@ -75,7 +72,7 @@ ANSWERS = Section(
         "daemon": "Coronet, daemon",
         "daemon-yield": "Coronet, daemon, `idle: yield`"}, columns=Columns.CASES)
 RATES = Section(
-    "rates", "one sender's rate beside Aeron's, on both links and without offload", rates, 125, {
+    "rates", "one sender's rate beside Aeron's, on both links and without offload", rates, 75, {
         "aeron": "Aeron, invoker",
         "aeron-fragments": "Aeron, invoker, IP fragments",
         "aeron-multicast": "Aeron, invoker, IP fragments, multicast",

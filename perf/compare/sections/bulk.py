@@ -14,7 +14,7 @@ from byte_counts import COPIES, ByteCounts
 from callgrind import Counter
 from cpg_load import MESSAGES
 from results import Figures
-from section import BASELINE, CORONET, Ratio, Run, Section, Skipped
+from section import BASELINE, CORONET, HEADLINE_S, HEADLINE_TURNS, Ratio, Run, Section, Skipped
 from sections.bypass import two_cpus
 from sections.corosync import GCM
 from stream_load import ANSWER, Memif, embedded_kind
@@ -81,21 +81,21 @@ def one_turn(run: Run, system: str, contender: Memif, loads: dict[str, str]) -> 
     todo = {case: load for case, load in loads.items() if run.wants(case, system)}
     if todo:
         with run.attempt(todo, system):
-            found = contender.measure(2, list(todo.values()), run.seconds(0.2))
+            found = contender.measure(2, list(todo.values()), run.seconds(HEADLINE_S / 2))
             for (case, load), figures in zip(todo.items(), found):
                 run.sheet.add(case, system, in_bytes(figures, load))
 
 
 def bulk(run: Run) -> None:
     with hosts() as bed:
-        for _ in run.turns(9):
+        for _ in run.turns(HEADLINE_TURNS):
             for cipher in (CLEAR, AES_GCM, CBC):
                 for mtu in MTUS:
                     loads = {f"{cipher}, MTU {mtu.ip}, {name}": str(size)
-                             for name, size in SIZES.items()}
+                             for name, size in SIZES.items() if mtu is MTUS[0] or name == "64 KiB"}
                     if cipher != CBC:
                         one_turn(run, FLOOR, floor(run, bed, cipher, mtu), loads)
-                    if mtu is MTUS[0]:
+                    if mtu is MTUS[0] and cipher != CLEAR:  # the section dpdk has that answer
                         loads[f"{cipher}, an answer of 64 B"] = ANSWER
                     for system, build in run.builds().items():
                         one_turn(run, system, nodes(run, bed, build, cipher, mtu), loads)
@@ -132,7 +132,7 @@ def counts(run: Run) -> None:
 
 COUNTS = Section("bulk-counts", "an embedded node's work for a byte of a 64 KiB message", counts,
                  60, {BASELINE: "baseline", CORONET: "Coronet"})
-BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 300,
+BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 360,
                {FLOOR: "the floor", BASELINE: "baseline", CORONET: "Coronet"},
                (Ratio("against the floor", CORONET, FLOOR),
                 Ratio("against the baseline", CORONET, BASELINE)))

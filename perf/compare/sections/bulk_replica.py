@@ -20,10 +20,10 @@ import systems
 from byte_counts import ByteCounts
 from callgrind import Counter
 from results import Figures
-from section import BASELINE, CORONET, DAEMONS, Ratio, Run, Section, Skipped, Void
+from section import BASELINE, CORONET, DAEMONS, Columns, Run, Section, Skipped, Void
 
 PAIR = WRITER, FOLLOWER = 1, 2
-SIZES = {"64 KiB": 64 << 10, "256 KiB": 256 << 10}
+SIZES = {"256 KiB": 256 << 10}
 IN_FLIGHT = 2 << 20  # [bytes]
 CPU, BANDWIDTH, INSTRUCTIONS = "CPU time [ns a byte]", "[MB/s]", "[instructions for a byte]"
 ALL = "all processes"
@@ -173,8 +173,7 @@ def take_turns(run: Run, tmpfs: str) -> None:
         counters = {name: Counter() for name in PROCESSES}
         tools = {name: [*WITHOUT_REP, *of.command] for name, of in counters.items()}
         # Valgrind cannot map DPDK's hugepages.
-        one_turn(run, system, partial(group, tools, "no"), {"256 KiB": SIZES["256 KiB"]},
-                 partial(instructions, counters))
+        one_turn(run, system, partial(group, tools, "no"), SIZES, partial(instructions, counters))
 
 
 def bulk_replica(run: Run) -> None:
@@ -193,4 +192,4 @@ def bulk_replica(run: Run) -> None:
 
 SECTION = Section("bulk-replica", "the work for a byte of long durable writes, on memif and tmpfs",
                   bulk_replica, 150, {system: DAEMONS[system] for system in (BASELINE, CORONET)},
-                  (Ratio("Coronet is", CORONET, BASELINE),))
+                  columns=Columns.FIGURES)

@@ -11,15 +11,13 @@ import guest
 import kernel
 import netns
 import rdma_ring
-from cpg_load import MESSAGES
-from machine import cpuinfo
 from results import Figures
-from section import BASELINE, CORONET, P50, Ratio, Run, Section, Skipped, Void
+from section import (BASELINE, CORONET, HEADLINE_S, HEADLINE_TURNS, P50, Ratio, Run, Section,
+                     Skipped, Void)
 from stream_load import ANSWER, Memif, embedded_kind, one_turn
 from testbed import Setup, Testbed
 
 ROUND_TRIP, FLOOD, HOP = "a peer's answer", "64 B, one sender", "a token's hop"
-CYCLES = "at the busier end [cycles a message]"
 HOP_ROUNDS = 5000
 
 
@@ -41,14 +39,10 @@ def dpdk(run: Run) -> None:
     with Testbed(2) as bed:
         nodes = {system: on_memif(run, bed, build) for system, build in run.builds().items()}
         safe = {system: replace(of, more={"safe": 1}) for system, of in nodes.items()}
-        for _ in run.turns():
+        for _ in run.turns(HEADLINE_TURNS):
             one_turn(run, {"bare": Memif(bed, bare)}, 2, {ROUND_TRIP: ANSWER}, 0.4)
-            one_turn(run, nodes, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, 0.4)
+            one_turn(run, nodes, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, HEADLINE_S)
             one_turn(run, safe, 2, {f"{FLOOD}, SAFE": "64"}, 0.4)
-    if mhz := float(cpuinfo("cpu MHz") or 0):
-        run.note(f"Cycles are time at the CPU's nominal {mhz / 1e3:.1f} GHz.")
-        for rate in run.sheet.cell(FLOOD, CORONET, MESSAGES).samples:
-            run.sheet.add(FLOOD, CORONET, {CYCLES: mhz * 1e6 / rate})
 
 
 def hop_p50(output: str, variant: str) -> Figures:
@@ -78,7 +72,7 @@ def rdma(run: Run) -> None:
         kernel.need("ib_write_lat", "perftest")
         with guest.Guest() as host:
             host.run(["vmctl", "rxe", "2"])
-            for _ in run.turns(7):
+            for _ in run.turns(HEADLINE_TURNS):
                 run.record(HOP, "perftest",
                            lambda: {P50: rdma_ring.perftest(host, "ib_write_lat", rounds)})
                 run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
@@ -86,11 +80,11 @@ def rdma(run: Run) -> None:
         raise Skipped(f"there is no guest: {reason}") from None
 
 
-DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 30,
+DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 85,
                {"bare": "the bare device", BASELINE: "baseline", CORONET: "Coronet"},
                (Ratio("Coronet is", CORONET, BASELINE),))
 DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpdk_hop, 15,
                    {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
                    (Ratio("DPDK is", "dpdk", "udp"),))
-RDMA = Section("rdma", "a token's hop over soft RoCE in QEMU, beside perftest", rdma, 45,
+RDMA = Section("rdma", "a token's hop over soft RoCE in QEMU, beside perftest", rdma, 60,
                {"perftest": "`ib_write_lat`", CORONET: "Coronet"})

@@ -159,6 +159,6 @@ FOOTPRINT = Section("footprint", "a daemon's CPU time and memory", footprint, 30
                     (Ratio(),))
 CMAP = Section("cmap", f"calls of libcmap with {KEYS:,} keys", cmap, 15, DAEMONS, (Ratio(),))
 NEIGHBOURS = Section("neighbours", "a client's latency beside a slow reader, and idle handles",
-                     neighbours, 30, BESIDE, SLOWER)
+                     neighbours, 30, BESIDE, SLOWER, on_request=True)
 MISBEHAVING = Section("misbehaving", "the same beside each misbehaving client of the tests",
                       misbehaving, 120, BESIDE, SLOWER, on_request=True)

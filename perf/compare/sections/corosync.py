@@ -7,7 +7,7 @@ from functools import partial
 
 from cpg_load import (BENCH, SIZES, THREE, Daemons, Flood, Floor, InFlight, OpenLoop, RawUdp,
                       on_three, one_turn)
-from section import BASELINE, CORONET, DAEMONS, Ratio, Run, Section
+from section import BASELINE, CORONET, DAEMONS, HEADLINE_S, HEADLINE_TURNS, Ratio, Run, Section
 from testbed import VETH, WIRE, Link, Setup, Testbed, init_command
 
 OWN = InFlight("own delivery", datagrams=True)
@@ -29,15 +29,16 @@ def udpu(run: Run) -> dict[str, Setup]:
 
 
 def default(run: Run) -> None:
-    init = partial(init_command, run.options.build)
-    setups = {system: Setup(kind, init=init()) for system, kind in run.daemons().items()}
-    setups["gcm"] = replace(setups[CORONET], extra=GCM)
-    setups["clear"] = replace(setups[CORONET], init=init("--no-encryption"))
-    on_veth = {system: replace(setups[system], link=VETH) for system in (CORONET, "gcm", "clear")}
+    init = init_command(run.options.build)
+    setups = {system: Setup(kind, init=init) for system, kind in run.daemons().items()}
+    ciphers = {CORONET: setups[CORONET], "gcm": replace(setups[CORONET], extra=GCM)}
+    on_veth = {system: replace(setup, link=VETH) for system, setup in ciphers.items()}
+    floods = [ONE_SENDER["64 B"], ONE_SENDER["64 KB"]]
     with Testbed(3) as bed:
-        for _ in run.turns():
-            one_turn(run, on_three(run, bed, setups),
-                     [ANSWER, ONE_SENDER["64 B"], ONE_SENDER["64 KB"]], 0.5)
+        for _ in run.turns(HEADLINE_TURNS):
+            one_turn(run, on_three(run, bed, setups), [ANSWER, *floods], HEADLINE_S)
+            # The cipher's share of an answer is below the spread.
+            one_turn(run, on_three(run, bed, {"gcm": ciphers["gcm"]}), floods, HEADLINE_S)
             one_turn(run, on_three(run, bed, on_veth), [LARGE_ON_VETH], 0.5)
 
 
@@ -112,18 +113,19 @@ def network(run: Run) -> None:
 RATIOS = (Ratio(), Ratio("against the baseline", other=BASELINE))
 
 DEFAULT = Section(
-    "default", "as `coronet init` configures a ring: knet, encrypted; with AES-GCM; in the clear",
-    default, 80, {**DAEMONS, "gcm": "Coronet, AES-GCM", "clear": "Coronet, in the clear"}, RATIOS)
+    "default", "as `coronet init` configures a ring: knet, encrypted; with AES-GCM",
+    default, 230, {**DAEMONS, "gcm": "Coronet, AES-GCM"}, RATIOS)
 LATENCY = Section("latency", "one message in flight", latency, 35,
                   {**DAEMONS, "floor": "floor"}, RATIOS)
-LOAD = Section("load", "latency against offered load", load, 35, DAEMONS, RATIOS)
+# Near saturation a latency grows with the length of the sample, so it has no ratio to Corosync's.
+LOAD = Section("load", "latency against offered load", load, 35, DAEMONS, RATIOS[1:])
 NODES = Section("nodes", "own delivery on larger rings", nodes, 40, DAEMONS, RATIOS)
 THROUGHPUT = Section(
     "throughput", "one and three senders, on both links", throughput, 55,
     {**DAEMONS, "raw": "raw UDP", "veth": "Coronet, veth", "raw-veth": "raw UDP, veth"}, RATIOS)
 APIS = Section("apis", "libcoronet's groups beside libcpg", apis, 7,
                {"cpg": "libcpg", "native": "libcoronet"},
-               (Ratio("libcoronet is", "native", "cpg"),))
+               (Ratio("libcoronet is", "native", "cpg"),), on_request=True)
 NETWORK = Section("network", "packet loss, and slow links", network, 35,
                   {**DAEMONS, "unaccelerated": "Coronet, `accelerated_window: 0`"},
                   RATIOS)

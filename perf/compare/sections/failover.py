@@ -16,7 +16,8 @@ import untidy_faults
 from cpg_load import BENCH, THREE
 from faults import Sender, Subject
 from results import Figures
-from section import BASELINE, CORONET, COROSYNC, DAEMONS, Columns, Ratio, Run, Section, Void
+from section import (BASELINE, CORONET, COROSYNC, DAEMONS, HEADLINE_TURNS, Columns, Run, Section,
+                     Void)
 from testbed import configure_by_init, init_command
 from trials import Case, run_trials
 
@@ -29,6 +30,8 @@ RING_SIZES = (3, 16, 32)
 LATENCY_PROFILE = ("--profile", "latency")
 KILLED_BY_DEFAULT = f"{KILLED}, `coronet init`"
 SILENT_IN_PROFILE = f"{SILENT}, `coronet init --profile latency`"
+# Trials that run side by side send every 50 ms, so a shorter pause than this has missed no turn.
+SLOW_SENDER_MS = 100
 UNDER_LOAD = "three senders flood, beside a busy loop for each CPU"
 
 
@@ -59,13 +62,14 @@ def lost_by_init(subject: Subject, silent: bool = False, options: tuple[str, ...
 
 
 def failover(run: Run) -> None:
+    """Kills in larger rings are part of the section large."""
     lost, ours = faults.node_lost, (CORONET,)
     sizes = (3, 4) if run.options.quick else RING_SIZES
     run_trials(run, [
-        *(Case(on(n, KILLED), n, partial(lost, nodes=n), ours, 3 if n < 32 else 1) for n in sizes),
-        Case(KILLED_BY_DEFAULT, 3, lost_by_init, ours, 5),
+        Case(KILLED_BY_DEFAULT, 3, lost_by_init, ours, HEADLINE_TURNS),
         Case("the token's holder is killed", 3, partial(lost, nodes=3, holder=True), ours, 3),
-        *(Case(on(n, SILENT), n, partial(lost, nodes=n, silent=True), ours) for n in sizes),
+        *(Case(on(n, SILENT), n, partial(lost, nodes=n, silent=True), ours, 3 if n == 3 else 1)
+          for n in sizes),
         Case(SILENT_IN_PROFILE, 3, partial(lost_by_init, silent=True, options=LATENCY_PROFILE),
              ours, 5, ours)], BRIEF)
 
@@ -143,10 +147,11 @@ OURS = {system: DAEMONS[system] for system in (BASELINE, CORONET)}
 trial_section = partial(Section, systems=DAEMONS, columns=Columns.FIGURES)
 
 FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 110)
-LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40)
-UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65)
+LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40, noise_ms=SLOW_SENDER_MS)
+UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65,
+                       noise_ms=SLOW_SENDER_MS)
 RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over; all nodes start",
-                   recovery, 75, DAEMONS, (Ratio(),))
+                   recovery, 75, DAEMONS)
 SOAK = trial_section("soak", "overload, frozen daemons and loss", soak, 1210, on_request=True)
 ALARMS = trial_section("alarms", "false alarms of `--profile latency` under load", alarms, 1205,
                        systems=OURS, on_request=True)

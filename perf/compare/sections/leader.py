@@ -8,7 +8,7 @@ from functools import partial
 
 import systems
 from results import SATURATED, Figures
-from section import BASELINE, CORONET, Run, Section
+from section import BASELINE, CORONET, NO_FAULT, Run, Section
 from sections.replicas import PAUSE, SMALL, Fault, installed
 from systems import HOSTS, System
 
@@ -43,7 +43,7 @@ class Case:
 
 
 CASES = {
-    "no fault": Case(lambda system, host: None, 0.3, (ETCD, CORONET)),
+    NO_FAULT: Case(lambda system, host: None, 0.3, (ETCD, CORONET)),
     "its program stops": Case(stop_program, 0.3, (ETCD, BASELINE, CORONET, EMBEDDED)),
     "its program stops, without a sync": Case(stop_program, 0.3, (BASELINE, CORONET), True),
     "its daemon stops": Case(stop_daemon, 0.3, (BASELINE, CORONET)),
@@ -83,4 +83,5 @@ def leader(run: Run) -> None:
 
 LEADER = Section("leader", "the pause when the leader stops as planned, or falls silent", leader,
                  100, {ETCD: "etcd", BASELINE: "baseline", CORONET: "Coronet",
-                       EMBEDDED: "Coronet, embedded", PROFILE: "Coronet, latency profile"})
+                       EMBEDDED: "Coronet, embedded", PROFILE: "Coronet, latency profile"},
+                 controls=(NO_FAULT,), noise_ms=0)

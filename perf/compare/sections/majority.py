@@ -96,7 +96,7 @@ def minority_faults(run: Run, name: str, system: System, faults: dict[str, Fault
         run.sheet.add(case, name, {DELAY: max(longest_ms(system, writer) - calm, 0)})
 
 
-def leader_struck(signum: int, system: System) -> Figures:
+def leader_hangs(system: System) -> Figures:
     """Two hosts write, since a sole writer becomes the sequencer; with libraft, whoever leads."""
     writers = HOSTS if isinstance(system, systems.Raft) else HOSTS[:2]
     for host in writers:
@@ -109,7 +109,7 @@ def leader_struck(signum: int, system: System) -> Figures:
     victim = system.leader()
     witness, third = sorted(set(HOSTS) - {victim})
     system.running[witness].report()
-    os.kill(system.pid(victim), signum)
+    os.kill(system.pid(victim), signal.SIGSTOP)
     # A report restarts the witness's clock, so the third host shows when writes go on.
     time.sleep(0.3)
     system.load(third, SMALL, 1)
@@ -131,13 +131,6 @@ def writes_in(system: System, host: int, window: int, seconds: float) -> dict[st
     if not report["writes"]:
         raise Void("no write was acknowledged")
     return report
-
-
-def slow_follower(system: System) -> Figures:
-    writer, follower = sole_writer(system)
-    usual = writes_in(system, writer, 1024, 1)["per_second"]
-    limit_link(system, follower)
-    return {"share of the rate": writes_in(system, writer, 1024, 1)["per_second"] / usual}
 
 
 def received(system: System, host: int) -> int:
@@ -240,10 +233,8 @@ Trial = Callable[[System], Figures]
 # A host that is cut off stays away, so that comes last.
 MINORITY: dict[str, Fault] = {"freezes for 500 ms": freeze, "loses 10 %": lose,
                               "is cut off": cut_off}
-LEADER: dict[str, Trial] = {
-    "the leader's process is killed": partial(leader_struck, signal.SIGKILL),
-    "the leader's process hangs": partial(leader_struck, signal.SIGSTOP)}
-ONCE: dict[str, Trial] = {"a follower has 20 Mbit/s": slow_follower}
+# The section replica-faults kills the leader.
+LEADER: dict[str, Trial] = {"the leader's process hangs": leader_hangs}
 ONCE_OURS: dict[str, Trial] = {
     "the fourth node receives": bytes_outside,
     "a replica was away for 3 s; two writers fill the links": returns_to_full_links,
@@ -254,13 +245,13 @@ ONCE_OURS: dict[str, Trial] = {
 def one_turn(run: Run, name: str, kind: type[System], whole: bool) -> None:
     """Unless it is whole, a turn has only the delays at a follower and at the leader."""
     def measure(trial: Trial) -> Figures:
-        with fresh(**{"patient": 1} if trial is slow_follower else {}) as system:
+        with fresh() as system:
             return trial(system)
 
     build = run.options.baseline if name == BASELINE else None
     fresh = partial(kind, build or run.options.build, run.options.dir)
     ours = whole and OUTSIDER in kind.nodes
-    trials = LEADER | (ONCE if whole else {}) | (ONCE_OURS if ours else {})
+    trials = LEADER | (ONCE_OURS if ours else {})
     for who, victim in (("a follower", None), ("the fourth node", OUTSIDER)):
         faults = {case: fault for what, fault in MINORITY.items()
                   if run.wants(case := f"{who} {what}", name)}
@@ -283,4 +274,5 @@ def majority(run: Run) -> None:
 
 MAJORITY = Section("majority", "durable writes beside a slow, silent or returning minority",
                    majority, 180,
-                   {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"})
+                   {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"},
+                   noise_ms=0)

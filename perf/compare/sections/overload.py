@@ -47,7 +47,7 @@ def overloaded(run: Run) -> Figures:
             console.report()
         lone = system.measure_at([CLIENT], SMALL, 1, seconds)
         rate = sum(console.report()["per_second"] for console in eager) + lone["per_second"]
-        return {"best rate [1/s]": best, "overloaded [1/s]": rate, "ratio": rate / best,
+        return {"best rate [1/s]": best, "overloaded [1/s]": rate,
                 "a lone request's p99 [ms]": lone["p99_us"] / 1e3,
                 "elections": epoch(system) - before}
 

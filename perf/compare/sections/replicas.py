@@ -15,7 +15,8 @@ import systems
 from checks import NotRun
 from machine import peak_mb
 from results import Figures
-from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section
+from section import (BASELINE, CORONET, HEADLINE_S, HEADLINE_TURNS, NO_FAULT, P50, P99, Columns,
+                     Ratio, Run, Section)
 from systems import HOSTS, System
 
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
@@ -24,8 +25,9 @@ MANY_BATCH = 50 * BLOCK
 LIMIT = "limit"
 ONE, MANY, BULK = "one in flight", "1,024 in flight", "writes of 64 KiB"
 UNSYNCED = "one in flight, without a sync"
+SAMPLE_S = {ONE: HEADLINE_S, UNSYNCED: 0.4}
 RATE, BANDWIDTH, PAUSE = "[1/s]", "[MB/s]", "[ms]"
-NO_FAULT, KILLED = "no fault", "a replica, or the leader, is killed"
+KILLED = "a replica, or the leader, is killed"
 DAEMON_KILLED, SNAPSHOT = "a replica's daemon is killed", "all write a snapshot of 100 MB"
 HANGS, RETURNS = "a replica hangs for a minute", "it returns, and catches up"
 # The log before the first snapshot, which a start does not read [bytes].
@@ -69,10 +71,10 @@ def write_figures(system: System, case: str, seconds: float) -> Figures:
 Start = tuple[str, str, dict[str, object], list[str]]
 
 
-def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start]) -> None:
+def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start], turns: int) -> None:
     builds = run.builds()
     kinds = kinds | dict.fromkeys(builds, systems.Coronet)
-    for _ in run.turns(3):
+    for _ in run.turns(turns):
         for name, folder, options, cases in starts:
             todo = [case for case in cases if run.wants(case, name)]
             if name in kinds and todo:
@@ -81,7 +83,7 @@ def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start]) ->
                     if UNSYNCED not in todo and not run.options.quick:
                         system.settle()
                     for case in todo:
-                        seconds = max(run.seconds(0.4 if case == UNSYNCED else 0.8), 0.3)
+                        seconds = max(run.seconds(SAMPLE_S.get(case, 0.8)), 0.3)
                         run.record(case, name, partial(write_figures, system, case, seconds))
 
 
@@ -94,7 +96,7 @@ def writes(run: Run) -> None:
         ("libraft", disk, {}, cases),
         ("embedded", disk, {}, cases),
         ("default", disk, {}, [ONE]),
-        ("etcd", disk, {"patient": 1}, cases)])
+        ("etcd", disk, {"patient": 1}, cases)], HEADLINE_TURNS)
 
 
 def variants(run: Run) -> None:
@@ -109,12 +111,11 @@ def variants(run: Run) -> None:
         run.note(f"AF_XDP was left out: {reason}.")
     take_turns(run, kinds, [
         ("xdp", disk, {}, [ONE, MANY]),
-        ("libraft", disk, {}, [ONE, MANY]),
         ("xdp-embedded", disk, {}, [ONE, MANY]),
         (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
         (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
         ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
-        ("libraft", tmpfs, {}, [UNSYNCED])])
+        ("libraft", tmpfs, {}, [UNSYNCED])], 3)
 
 
 Fault = Callable[[System, int], None]
@@ -227,7 +228,7 @@ def restarts(run: Run) -> None:
 AGAINST_LIBRAFT = (Ratio("Coronet against libraft", other="libraft"),
                    Ratio("the same, embedded", "embedded", "libraft"))
 WRITES = Section(
-    "durable", "acknowledged writes beside libraft, etcd and the disk's limit", writes, 125,
+    "durable", "acknowledged writes beside libraft, etcd and the disk's limit", writes, 440,
     {LIMIT: "the limit", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
     (*AGAINST_LIBRAFT, Ratio("Coronet against the limit", other=LIMIT),
@@ -236,11 +237,10 @@ VARIANTS = Section(
     "durable-variants", "acknowledged writes on AF_XDP, and without a sync", variants, 80,
     {"libraft": "libraft", CORONET: "Coronet", "embedded": "Coronet, embedded", "xdp": "AF_XDP",
      "xdp-embedded": "AF_XDP, embedded", BASELINE: "baseline"},
-    (*AGAINST_LIBRAFT, Ratio("on AF_XDP", "xdp", "libraft"),
-     Ratio("on AF_XDP, embedded", "xdp-embedded", "libraft"),
-     Ratio("against the baseline", other=BASELINE)))
+    (*AGAINST_LIBRAFT, Ratio("against the baseline", other=BASELINE)))
 PAUSES = Section(
     "replica-faults", "the longest time without a commit, through a fault", pauses, 130,
-    {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
+    {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"},
+    controls=(NO_FAULT, "disk"), noise_ms=0)
 RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,
                    25, {CORONET: "Coronet"}, columns=Columns.FIGURES)

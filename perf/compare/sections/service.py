@@ -17,7 +17,7 @@ from console import Console
 from machine import peak_mb
 from paths import ROOT
 from results import Figures
-from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section, Void
+from section import BASELINE, CORONET, HEADLINE_TURNS, P50, P99, Columns, Ratio, Run, Section, Void
 from sections.replicas import ELECTION_S, MANY, ONE, PAUSE, RATE, SMALL, installed
 from systems import CLIENT, HOSTS, Service, System
 
@@ -88,7 +88,7 @@ def etcd_turn(run: Run, system: systems.EtcdService, with_kill: bool) -> None:
 def requests(run: Run) -> None:
     build, folder = run.options.build, run.options.dir
     has_etcd = "etcd" in installed(run) and "etcd" in (run.options.only or ["etcd"])
-    for turn in run.turns(3):
+    for turn in run.turns(HEADLINE_TURNS):
         with run.attempt(WINDOWS, CORONET), Service(build, folder) as ours:
             coronet_turn(run, ours)
         if run.options.baseline:
@@ -110,7 +110,7 @@ def beside(run: Run, system: Service, pid: int) -> Figures:
             system.connect(port)
             times[signum].append(sample(run, system, CLIENT, 1)[P50])
     without, loaded = (statistics.median(each) for each in times.values())
-    return {"p50 without [us]": without, "with [us]": loaded, "ratio": loaded / without}
+    return {"p50 without [us]": without, "with [us]": loaded}
 
 
 def idle_sessions(run: Run, count: int) -> Figures:
@@ -162,10 +162,10 @@ def bystanders(run: Run) -> None:
 
 
 REQUESTS = Section(
-    "service", "requests from another host over TLS, beside etcd", requests, 70,
+    "service", "requests from another host over TLS, beside etcd", requests, 250,
     {"etcd": "etcd", "etcd-cleartext": "etcd without TLS", OWN: "a replica's own write",
      BASELINE: "baseline", CORONET: "Coronet"},
     (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN),
-     Ratio("against the baseline", other=BASELINE)))
+     Ratio("against the baseline", other=BASELINE)), controls=(OWN,), noise_ms=0)
 BYSTANDERS = Section("bystanders", "a request's time beside idle sessions, and beside a mirror",
                      bystanders, 75, {CORONET: "Coronet"}, columns=Columns.FIGURES)

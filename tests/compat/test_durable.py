@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Durable replicas go from a release's daemon and libraries to today's and lose nothing: node by
-node under load, and all at once from the directories that the release left when it was killed."""
+node under load, and all at once from the directories that the release left when it was killed.
+
+Sessions and format 2 must begin only when no voter is of 0.3.0.
+"""
 
 import os
 import pathlib

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """libcoronet's groups, replicas and embedded node: programs of a release run on today's libraries
 and daemon, and share a group with today's. The programs are the release's own tests and examples.
+
+Of older releases the short form runs only the calls.
 """
 
 import itertools

@@ -4,6 +4,9 @@
 
 Every node sends messages throughout, and vscheck.py judges their order. Shared keys are written
 while each node is replaced, and no acknowledged write may be lost.
+
+The short form takes the oldest and the newest release, and 0.4.0 on AF_XDP and beside patient
+nodes.
 """
 
 import concurrent.futures

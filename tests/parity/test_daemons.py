@@ -4,6 +4,10 @@
 
 Corosync drops a silent member after 6.6 s with two nodes, and 1.4 s later for each further one. The
 faults of the short form end well before that, or well after.
+
+--full has pauses and outages of one, some and all of 2 to 5 nodes, for 1 to 10 s; partitions, cuts
+in steps, failing ports, broken and lossy paths, lost carriers, deaf nodes and crash loops; each
+option of votequorum; and a timeout that differs on one node.
 """
 
 import harness  # noqa: F401

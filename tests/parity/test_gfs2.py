@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """GFS2 keeps its locks and its writers on Coronet wherever it does on Corosync: with the fencing of
-dlm_controld, and with Pacemaker's."""
+dlm_controld, and with Pacemaker's.
+
+--full has pauses, outages, a crash, a power failure, and a mount after a crash loop.
+"""
 
 import harness  # noqa: F401
 import faults

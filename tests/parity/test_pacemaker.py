@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Debian's Pacemaker fences no more nodes on Coronet than on Corosync, and keeps its resource."""
+"""Debian's Pacemaker fences no more nodes on Coronet than on Corosync, and keeps its resource.
+
+--full has pauses, outages and a crash, also with two_node, auto_tie_breaker and the device, and a
+start on a node that is held down.
+"""
 
 import functools
 

@@ -3,6 +3,9 @@
 """Under watchdog-only sbd no resource runs twice, and no more hosts reboot than on Corosync.
 
 The stages of an upgrade are compared with the release alone.
+
+The resource takes a minute to stop. --full has no-quorum-policy stop and suicide: a short outage,
+and cuts in steps of 0 to 9 s on three and five nodes.
 """
 
 import harness  # noqa: F401

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """One replica with certificates and an access file: who gets in, who is refused and how that is
-logged, and the files as people save and replace them."""
+logged, and the files as people save and replace them.
+
+--full adds hostile names, and bad, saved and long files.
+"""
 
 import asyncio
 import contextlib

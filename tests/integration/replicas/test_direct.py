@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Direct datagrams on real daemons: on each transport, while the ring stands still, and beside
-receivers that are slow."""
+receivers that are slow.
+
+--full adds DPDK, AF_XDP, hugepages, a slow destination and a slow reader.
+"""
 
 import functools
 import signal

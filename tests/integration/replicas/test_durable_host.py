@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Durable replicas and what their host does to them: real file systems that fail or fill up, the
-limits of a process, permissions, and the scheduler."""
+limits of a process, permissions, and the scheduler.
+
+--full adds XFS and Btrfs that fill up, and the disk's threads.
+"""
 
 import contextlib
 import functools

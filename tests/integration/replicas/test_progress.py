@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What a group offers to durable replicas, on real daemons: progress records outside the order,
-the boundaries of configurations, a member that slows nobody, and joining again."""
+the boundaries of configurations, a member that slows nobody, and joining again.
+
+--full adds DPDK.
+"""
 
 import functools
 import signal

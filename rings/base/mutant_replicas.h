@@ -157,6 +157,10 @@
 	X(retention_holds_on_full_disk, "log is kept for a voter although a snapshot has no room") \
 	X(retention_holds_all_room, "log is kept for a voter whatever the free space is") \
 	X(retention_stale_positions, "a voter's position from before a received snapshot counts") \
+	X(retention_misses_new_voter, "a trim ignores a voter that was added since the snapshot") \
+	X(room_log_takes_all, "the log takes the room of the next snapshot") \
+	X(room_snapshot_late, "a snapshot is not taken early when room gets short") \
+	X(room_spares_stay, "spare segments keep the room that a snapshot needs") \
 	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
 	X(service_begins_without_all, "sessions begin while a voter is away") \
@@ -178,7 +182,7 @@
 	X(spans_majority_need_not_agree, "a replica is the odd one although all differ") \
 	X(spans_never_pending, "a new process counts for a stop before its replies are compared") \
 	X(spans_odd_is_copy, "a replica whose replies differ counts for a stop") \
-	X(spans_restart_acquits, "a difference is forgotten when the peers restart") \
+	X(fitness_restart_acquits, "a difference is forgotten when the peers restart") \
 	X(fitness_odd_serves, "a replica that differs takes writes and serves clients") \
 	X(fitness_odd_donates, "a replica that differs gives a peer its snapshot") \
 	X(fitness_any_donor, "a replica asks a peer that differs for its snapshot") \
@@ -188,11 +192,11 @@
 	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \
 	X(fitness_check_bars_majority, "a check in which all are outvoted stops all") \
-	X(durable_twin_catches_up, "a second process takes the place of a stalled voter") \
-	X(durable_donor_timeout_fixed, "a slow snapshot_begin() goes from donor to donor") \
-	X(failover_snapshot_retried_for_ever, "a slow snapshot goes from replica to replica") \
-	X(service_never_skips, "a follower with every write is trimmed for an election") \
-	X(service_skips_any_history, "a follower of another history skips to the snapshot") \
+	X(fitness_twin_catches_up, "a second process takes the place of a stalled voter") \
+	X(snapshot_donor_timeout_fixed, "a slow snapshot_begin() goes from donor to donor") \
+	X(snapshot_retried_for_ever, "a slow snapshot goes from replica to replica") \
+	X(follower_never_skips, "a follower with every write is trimmed for an election") \
+	X(follower_skips_any_history, "a follower of another history skips to the snapshot") \
 	X(service_unfenced, "entries of a replaced connection still count") \
 	X(service_revives_session, "a session that has ended is begun again") \
 	X(access_never_revokes, "a session outlasts its name in all access files") \

@@ -43,6 +43,7 @@ LOAD = "tests/unit/durable/test_service_load"
 ACCESS = "tests/unit/durable/test_service_access"
 RETENTION = "tests/unit/durable/test_durable_retention"
 UPGRADE = "tests/unit/durable/test_service_upgrade"
+FITNESS = "tests/unit/durable/test_service_fitness"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -376,6 +377,25 @@ MUTANTS = {
     "spans_majority_need_not_agree": "all_differ_and_nobody_is_named",
     "spans_never_pending": "V11",
     "spans_odd_is_copy": "V11",
+    "fitness_restart_acquits": "restart_of_the_peers_acquits_nobody",
+    "fitness_odd_serves": "odd_replica_only_votes",
+    "fitness_odd_donates": "odd_replica_gives_no_snapshot",
+    "fitness_any_donor": "odd_replica_is_not_asked",
+    "fitness_odd_leads": "odd_sequencer_resigns",
+    "fitness_odd_keeps_sessions": "others_end_the_odd_replicas_sessions",
+    "fitness_uncompared_fires": "V4",
+    "fitness_uncompared_backs_up": "backup_waits_for_the_comparison",
+    "fitness_snapshot_acquits": "odd_snapshot_is_replaced_at_the_start",
+    "fitness_check_bars_majority": "check_bars_only_a_minority",
+    "fitness_twin_catches_up": "empty_twin_never_outranks_the_voter",
+    "snapshot_donor_timeout_fixed": "peer_waits_longer_each_time",
+    "snapshot_retried_for_ever": "mirror_waits_for_a_slow_snapshot",
+    "follower_never_skips": "follower_skips_entries_that_are_no_writes",
+    "follower_skips_any_history": "follower_skips_no_write_and_no_history",
+    "retention_misses_new_voter": "a_new_voter_counts_at_the_next_trim",
+    "room_log_takes_all": "W7",
+    "room_snapshot_late": "W6",
+    "room_spares_stay": "W6",
     "service_unfenced": "late_request_is_fenced",
     "service_revives_session": "expired_session_gets_an_error",
     "access_never_revokes": "V8",
@@ -471,7 +491,8 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE, ACCESS]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE, ACCESS,
+             FITNESS]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -531,7 +552,8 @@ def judge(sound, path, name, first_seeds):
     if predicate.islower():
         plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
                  "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
-                 "identities": UPGRADE, "spans": UPGRADE, "access": ACCESS}
+                 "identities": UPGRADE, "spans": UPGRADE, "access": ACCESS, "fitness": FITNESS,
+                 "snapshot": FITNESS, "follower": FITNESS}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

@@ -115,6 +115,11 @@ static int stamp(struct cn_fs *fs, const char *name, int file, struct cn_fs_stam
 	return base(fs)->stamp(base(fs), name != NULL ? prefixed(fs, name, full) : NULL, file, ret);
 }
 
+static uint64_t free_space(struct cn_fs *fs)
+{
+	return base(fs)->free_space(base(fs));
+}
+
 static bool has_second_name(struct cn_fs *fs, int file)
 {
 	return base(fs)->has_second_name(base(fs), file);
@@ -169,9 +174,10 @@ void cn_mirror_view_init(struct cn_mirror_view *view, struct cn_fs *base_fs, con
 {
 	/* Without designators, so that the compiler names a call that is missing. */
 	const struct cn_fs calls = {base_fs->path, {base_fs->boot[0], base_fs->boot[1]}, lock,
-		unlock, is_detached, reattach, list, rename_file, remove_file, sync_names,
-		open_file, close_file, size_of, stamp, has_second_name, read_all, write_all,
-		write_synced, allocate, shrink, write_back, sync_file, map_word, remove_word};
+		unlock, is_detached, reattach, free_space, list, rename_file, remove_file,
+		sync_names, open_file, close_file, size_of, stamp, has_second_name, read_all,
+		write_all, write_synced, allocate, shrink, write_back, sync_file, map_word,
+		remove_word};
 
 	*view = (struct cn_mirror_view){calls, base_fs, prefix};
 }

@@ -46,9 +46,8 @@ struct replica {
 	struct cn_service_listener *listener; /**< NULL without `service` */
 	struct cn_buffer image;               /**< for coronet_replica_sessions() */
 	struct cn_alarm alarm;
-	cn_ns tick_at;  /**< the next tick is due */
-	cn_ns space_at; /**< when the free space is next read */
-	int dir_fd;     /**< for the free space, wherever the program changes to; -1: none */
+	cn_ns tick_at; /**< the next tick is due */
+	int dir_fd;    /**< for the free space, wherever the program changes to; -1: none */
 	char name[CORONET_NAME_MAX + 1];
 	char path[];
 };
@@ -187,10 +186,6 @@ static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
 	if (r->listener != NULL && cn_service_listener_poll(r->listener, now) != 0) {
 		(void)cn_server_step(&r->listener->server, now); /* the next step tells that too */
 		++*n;
-	}
-	if (now >= r->space_at) {
-		r->space_at = now + CN_SEC(1);
-		cn_durable_note_free_space(r->protocol, cn_replica_durable_free_space(base));
 	}
 	r->tick_at = cn_durable_tick(r->protocol, now);
 	if (r->listener != NULL) {

@@ -187,6 +187,18 @@ static void forgotten(struct text t, const struct cn_durable_status *s)
 					     : "Start the other replicas");
 }
 
+static void electing(struct text t, const struct cn_durable_status *s)
+{
+	if (s->awaits_twin) {
+		add(t,
+			"Another process is replica %" PRIu32
+			", and does not answer. Stop it, or give this one another id.",
+			s->base.id);
+	} else {
+		add(t, "The replicas are agreeing on the history.");
+	}
+}
+
 static void version_conflict(struct text t, const struct coronet_replica_config *config,
 	struct cn_version_conflict conflict)
 {
@@ -238,8 +250,8 @@ static void differs(struct text t, const struct cn_durable_status *s)
 		add(t,
 			"Its replies or timers at indexes %" PRIu64 " to %" PRIu64
 			" differ from the majority's. "
-			"Put the previous program back; new rules need a new version. If that "
-			"fails, start it without its files.",
+			"Put the previous program back; new rules need a new version. Until then "
+			"it only votes.",
 			s->replies.first, s->replies.last);
 		return;
 	}
@@ -329,17 +341,8 @@ static bool durable(
 		forgotten(t, s);
 		break;
 	case CORONET_REASON_ELECTION:
-		if (s->awaits_twin) {
-			add(t,
-				"Another process, which does not answer, is replica %" PRIu32
-				". Stop it, or give this one another id.",
-				s->base.id);
-			return false;
-		}
-		add(t, "The replicas are agreeing on the history.");
+		electing(t, s);
 		break;
-	case CORONET_REASON_DIFFERS:
-		return false; /* its warning says all */
 	case CORONET_REASON_CATCHING_UP:
 		catching_up(t, s);
 		break;
@@ -400,6 +403,7 @@ void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable
 	if (status->base.reason == CORONET_REASON_NO_DAEMON) {
 		no_daemon(t, r);
 	} else if (r->config.directory != NULL) {
+		/* A warning says all about CORONET_REASON_DIFFERS. */
 		if (status->warning != CN_WARNING_NONE && r->kind->error(r) == CS_OK) {
 			warn(t, r, status);
 			add(t, "%s",

@@ -32,7 +32,7 @@ bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
 		return false;
 	}
 	d->history.commit = CN_MIN(d->history.commit, index);
-	d->log.safe = CN_MIN(d->log.safe, index);
+	cn_durable_lower_safe(d, index);
 	d->apply.limit = CN_MIN(d->apply.limit, index);
 	if (cn_durable_held(d) > index) {
 		d->n_rollbacks++;

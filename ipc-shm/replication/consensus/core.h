@@ -10,6 +10,7 @@
 #include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
+#include "ipc-shm/replication/consensus/room.h"
 #include "ipc-shm/replication/consensus/spans.h"
 #include "ipc-shm/replication/consensus/versions.h"
 #include "rings/base/assert.h"
@@ -56,6 +57,7 @@ struct cn_durable {
 	struct cn_durable_direct direct;
 	struct cn_durable_service service;
 	struct cn_durable_retention retention;
+	struct cn_durable_room room;
 	struct cn_durable_meter meter;
 	struct cn_durable_versions versions;
 	struct cn_durable_spans spans;
@@ -136,6 +138,13 @@ static inline bool cn_durable_has_open_read(const struct cn_durable *d)
 {
 	return d->reads.program.n_done != d->reads.program.n_asked ||
 	       d->reads.service.n_done != d->reads.service.n_asked;
+}
+
+/** Of the applied entries behind the last snapshot [bytes]. */
+static inline uint64_t cn_durable_applied_log_len(const struct cn_durable *d)
+{
+	return d->apply.applied_len - d->snapshot.base_len +
+	       (d->host.limits.counts_padding ? d->log.padding : 0);
 }
 
 static inline bool cn_durable_snapshot_differs(const struct cn_snapshot_info *info)

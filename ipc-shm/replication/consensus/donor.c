@@ -208,6 +208,7 @@ static bool send_chunks(struct cn_durable *d)
 		count_served(d);
 		o->chunk.n_before++;
 		p->sent_len += m.len;
+		d->room.copied += m.len;
 		o->chunk_len = -1;
 		if (m.len == 0) {
 			d->counters.snapshots_sent++;

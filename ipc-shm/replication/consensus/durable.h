@@ -213,9 +213,6 @@ CN_MUST_CHECK cs_error_t cn_durable_write(
 /** @return as coronet_replica_read(), or cn_durable_error(). @role owner */
 CN_MUST_CHECK cs_error_t cn_durable_read(struct cn_durable *d, uint64_t *ret_number);
 
-/** The directory's file system has so much free space [bytes]. @role owner */
-void cn_durable_note_free_space(struct cn_durable *d, uint64_t len);
-
 /** As coronet_replica_retain(). @role owner */
 void cn_durable_retain(struct cn_durable *d, uint64_t len);
 

@@ -74,7 +74,7 @@ uint64_t cn_durable_export_start(const struct cn_durable *d, uint64_t next, uint
 				    (s->flags & CN_SNAPSHOT_SERVICE);
 
 	return lacks_no_write && (chain == 0 || chain == s->protocol[CN_SNAPSHOT_LAST_CHAIN] ||
-					 CN_MUTANT(service_skips_any_history))
+					 CN_MUTANT(follower_skips_any_history))
 		       ? s->point.index + 1
 		       : next;
 }

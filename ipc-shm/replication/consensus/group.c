@@ -211,7 +211,7 @@ struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnati
  */
 bool cn_durable_awaits_twin(const struct cn_durable *d)
 {
-	if (CN_LIKELY(d->window.epoch != 0) || CN_MUTANT(durable_twin_catches_up)) {
+	if (CN_LIKELY(d->window.epoch != 0) || CN_MUTANT(fitness_twin_catches_up)) {
 		return false;
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;

@@ -140,6 +140,6 @@ void cn_durable_history_tick(struct cn_durable *d)
 		cn_durable_note_progress(d, true);
 	}
 	if (d->catch_up.match == CN_MATCH_EQUAL) {
-		d->log.safe = CN_MAX(d->log.safe, CN_MIN(h->commit, d->log.last.index));
+		cn_durable_raise_safe(d, CN_MIN(h->commit, d->log.last.index));
 	}
 }

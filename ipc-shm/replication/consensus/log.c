@@ -36,6 +36,32 @@ bool cn_durable_is_sole_voter(const struct cn_durable *d)
 	return voters->n == 1 && voters->ids[0] == d->log.state.replica;
 }
 
+void cn_durable_raise_safe(struct cn_durable *d, uint64_t index)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (index <= log->safe) {
+		return;
+	}
+	/* A snapshot, the commit of a history that the log follows, or the program's own state. */
+	cn_assert(index <= log->last.index);
+	cn_assert(index <= log->snapshot.point.index ||
+		  (d->catch_up.match == CN_MATCH_EQUAL && index <= d->history.commit) ||
+		  (log->state.mark == CN_MARK_NONE && index <= d->apply.skip_to));
+	log->safe = index;
+}
+
+void cn_durable_lower_safe(struct cn_durable *d, uint64_t index)
+{
+	if (index >= d->log.safe) {
+		return;
+	}
+	/* Committed entries go only with a disk that has failed, or one that does not sync. */
+	cn_assert(d->log.phase == CN_LOG_LOADING || d->config.no_sync ||
+		  CN_MUTANT(durable_truncates_committed));
+	d->log.safe = index;
+}
+
 /** The directory keeps this index, so that no later process removes those entries. */
 static uint64_t committed(const struct cn_durable *d)
 {
@@ -129,7 +155,7 @@ static void meet_state(struct cn_durable *d)
 		log->state.mark = CN_MARK_DAMAGE;
 		cn_durable_set_text(d, "the log ends before the program's state_index");
 	} else if (log->state.mark == CN_MARK_NONE) {
-		log->safe = CN_MAX(log->safe, d->apply.skip_to);
+		cn_durable_raise_safe(d, d->apply.skip_to);
 	}
 }
 
@@ -162,7 +188,10 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->padding = f->padding;
 	log->committed = CN_MIN(f->state.committed & ~COMMITTED_DIVERGED, vouched);
 	log->diverged = (f->state.committed & COMMITTED_DIVERGED) && vouched != 0;
-	log->safe = CN_MAX(CN_MIN(log->safe, vouched), f->snapshot.point.index);
+	cn_durable_lower_safe(d, vouched);
+	cn_durable_raise_safe(d, f->snapshot.point.index);
+	log->appended_len = d->snapshot.base_len + f->log_len;
+	d->room.capacity = r->capacity;
 	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
@@ -199,6 +228,8 @@ static void appended(struct cn_durable *d, const struct cn_store_request *r)
 	cn_durable_queue_release(&d->catch_up.fetched, r->last.index);
 	d->counters.appends++;
 	d->log.padding += r->padding;
+	d->log.appended_len += r->len;
+	d->room.appended += r->len + r->padding;
 }
 
 static void truncated(struct cn_durable *d, const struct cn_store_request *r)
@@ -228,9 +259,10 @@ static void installed(struct cn_durable *d, const struct cn_store_request *r)
 		log->snapshot_len = r->len;
 		log->padding = 0;
 		log->last = r->last;
-		log->safe = CN_MAX(log->safe, log->snapshot.point.index);
+		cn_durable_raise_safe(d, log->snapshot.point.index);
 		if (log->last.index == log->snapshot.point.index) {
 			log->voters[0] = log->voters[1] = log->snapshot.voters;
+			log->appended_len = d->apply.applied_len;
 		}
 	}
 	cn_durable_file_committed(d, r->result == CN_STORE_OK);
@@ -245,7 +277,10 @@ static void trimmed(struct cn_durable *d, const struct cn_store_request *r)
 
 static void checked(struct cn_durable *d, const struct cn_store_request *r)
 {
-	(void)r; /* a failure has the directory loaded again */
+	/* A failure has the directory loaded again. */
+	if (r->result == CN_STORE_OK) {
+		d->room.capacity = r->capacity;
+	}
 	d->log.check_at = CN_NEVER;
 }
 
@@ -297,6 +332,9 @@ static void append(struct cn_durable *d, struct cn_durable_queue *q)
 		return;
 	}
 	cn_assert(log->appending && !log->io.open);
+	if (d->apply.point.index == log->last.index) {
+		log->appended_len = d->apply.applied_len;
+	}
 	r->data = first;
 	r->is_chained = true;
 	r->previous_chain = log->last.chain;
@@ -337,7 +375,8 @@ static void update_state(struct cn_durable *d)
 	 * What has gathered is appended before the promise: replicas that have seen the same order
 	 * then have the same log, and none needs to fetch or truncate.
 	 */
-	if (d->election.vote == CN_VOTE_DUE && (source(d) == NULL || log->full)) {
+	if (d->election.vote == CN_VOTE_DUE &&
+		(source(d) == NULL || log->full || cn_durable_room_holds_log(d))) {
 		cn_assert(d->election.phase != CN_ELECTION_NONE &&
 			  log->state.promise <= d->election.epoch);
 		log->appending = false;
@@ -405,10 +444,13 @@ static void change(struct cn_durable *d)
 	} else if (d->catch_up.match == CN_MATCH_TRUNCATING && cn_durable_in_epoch(d) &&
 		   d->election.vote >= CN_VOTE_STORED && log->last.index > d->catch_up.lo) {
 		truncate_log(d, d->catch_up.lo);
-	} else if (source(d) != NULL) {
-		append(d, source(d));
-	} else {
+	} else if (source(d) == NULL) {
 		log->full = false; /* nothing waits for room */
+	} else if (cn_durable_room_holds_log(d)) {
+		log->full =
+			d->snapshot.n_failures != 0; /* or else a snapshot is about to make room */
+	} else {
+		append(d, source(d));
 	}
 }
 
@@ -431,7 +473,9 @@ static bool trim(struct cn_durable *d)
 	if (index <= log->trimmed) {
 		return false;
 	}
-	if (d->retention.noted_for != index) {
+	if (d->retention.noted_for != index ||
+		(d->retention.noted_set != cn_durable_known_voters(d)->index &&
+			!CN_MUTANT(retention_misses_new_voter))) {
 		cn_durable_note_positions(d);
 	}
 	if (!log->full) {

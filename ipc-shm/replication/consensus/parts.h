@@ -101,6 +101,10 @@ const struct cn_voters *cn_durable_or_founders(
 	const struct cn_durable *d, const struct cn_voters *voters);
 /** @return whether the log's last set has this replica and no other. @role owner */
 bool cn_durable_is_sole_voter(const struct cn_durable *d);
+/** Lets the entries up to this index be applied, and asserts that they may. @role owner */
+void cn_durable_raise_safe(struct cn_durable *d, uint64_t index);
+/** Takes that back for those behind this index, and asserts a cause. @role owner */
+void cn_durable_lower_safe(struct cn_durable *d, uint64_t index);
 /** Ends a replica whose log cannot be cut back to the history, and keeps that log. @role owner */
 void cn_durable_diverged(struct cn_durable *d);
 /** Leaves the epoch, and has the directory loaded again. @role owner */

@@ -141,7 +141,7 @@ static void go_on(struct cn_durable *d)
 	}
 	if (cn_durable_reached(d, r->deadline)) {
 		r->n_timeouts +=
-			r->n_timeouts < DOUBLINGS_MAX && !CN_MUTANT(durable_donor_timeout_fixed);
+			r->n_timeouts < DOUBLINGS_MAX && !CN_MUTANT(snapshot_donor_timeout_fixed);
 		cn_durable_receiver_give_up(d);
 	} else if (donor == NULL ||
 		   (!cn_durable_peer_is_fit(d, donor, CN_DUTY_SERVE) &&

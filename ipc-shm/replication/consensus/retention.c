@@ -11,22 +11,15 @@ void cn_durable_retain(struct cn_durable *d, uint64_t len)
 	d->retention.limit = len;
 }
 
-void cn_durable_note_free_space(struct cn_durable *d, uint64_t len)
-{
-	/* The directory holds one snapshot, and needs room for the next. */
-	const uint64_t snapshots = 2 * d->log.snapshot_len;
-	const uint64_t room = len + d->log.disk_len;
-
-	d->retention.has_share = !CN_MUTANT(retention_holds_all_room);
-	d->retention.share = (room - CN_MIN(room, snapshots)) / 2;
-}
-
 uint64_t cn_durable_retention_limit(const struct cn_durable *d)
 {
 	const struct cn_durable_retention *r = &d->retention;
 	const uint64_t state_len = d->config.own_state ? 0 : d->log.snapshot_len;
+	/* The directory holds one snapshot, and needs room for the next. */
+	const uint64_t room = d->room.capacity - CN_MIN(d->room.capacity, 2 * d->log.snapshot_len);
 
-	return CN_MIN(r->has_limit ? r->limit : state_len, r->has_share ? r->share : UINT64_MAX);
+	return CN_MIN(r->has_limit ? r->limit : state_len,
+		CN_MUTANT(retention_holds_all_room) ? UINT64_MAX : room / 2);
 }
 
 static struct cn_durable_retained position_of(const struct cn_durable *d, uint32_t id)
@@ -66,6 +59,7 @@ void cn_durable_note_positions(struct cn_durable *d)
 	memcpy(r->voters, positions, n * sizeof *positions);
 	r->n = n;
 	r->noted_for = d->log.snapshot.point.index;
+	r->noted_set = voters->index;
 }
 
 void cn_durable_forget_positions(struct cn_durable *d)

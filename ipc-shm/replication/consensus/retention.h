@@ -13,10 +13,10 @@ struct cn_durable_retained {
 };
 
 struct cn_durable_retention {
-	bool has_limit, has_share;
-	uint64_t share;     /**< half of the room that the log could take [bytes] */
+	bool has_limit;
 	uint64_t limit;     /**< of coronet_replica_retain() [bytes] */
-	uint64_t noted_for; /**< the snapshot's index when `voters` were last noted */
+	uint64_t noted_for; /**< the snapshot's index when `voters` were last noted, */
+	uint64_t noted_set; /**< and that of the set */
 	uint32_t n;
 	struct cn_durable_retained voters[CN_VOTERS_MAX];
 };

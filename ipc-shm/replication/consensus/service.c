@@ -46,8 +46,9 @@ void cn_durable_service_tick(struct cn_durable *d)
 	}
 	/* A slow mirror must not keep the replica from its own snapshots. */
 	if (d->snapshot.reader == CN_READER_MIRROR && !CN_MUTANT(service_mirror_holds_log) &&
-		d->apply.applied_len + d->log.padding >
-			d->service.export_base + cn_durable_hold_limit(d)) {
+		(d->apply.applied_len + d->log.padding >
+				d->service.export_base + cn_durable_hold_limit(d) ||
+			cn_durable_room_is_short(d))) {
 		cn_durable_snapshot_close(d);
 	}
 }

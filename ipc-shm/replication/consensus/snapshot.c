@@ -47,6 +47,9 @@ bool cn_durable_snapshot_open(
 		return false;
 	}
 	d->snapshot.reader = reader;
+	if (reader == CN_READER_PEER) {
+		cn_durable_room_begin(d);
+	}
 	*ret = describe(d);
 	ret->protocol[CN_SNAPSHOT_IMAGE_LEN] = d->snapshot.image.len;
 	return true;
@@ -127,6 +130,8 @@ void cn_durable_file_begin(struct cn_durable *d, const struct cn_snapshot_info *
 	s->received = received;
 	s->planned = false;
 	s->info = s->io.request.snapshot = *info;
+	cn_durable_room_begin(d);
+	s->io.request.keep = d->config.own_state ? 0 : d->room.need;
 	cn_durable_submit(d, &s->io, CN_STORE_SNAPSHOT_BEGIN, step_done);
 }
 
@@ -156,6 +161,7 @@ void cn_durable_file_add(struct cn_durable *d, const void *data, size_t len)
 	io->request.data = next_chunk(s);
 	io->request.len = len;
 	s->n_submitted++;
+	d->room.copied += len;
 	cn_durable_submit(d, io, CN_STORE_SNAPSHOT_WRITE, step_done);
 }
 
@@ -207,8 +213,6 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 {
 	uint64_t enough =
 		CN_MAX(d->host.limits.log_min, d->config.own_state ? 0 : d->log.snapshot_len);
-	uint64_t log_len = d->apply.applied_len - d->snapshot.base_len +
-			   (d->host.limits.counts_padding ? d->log.padding : 0);
 
 	if (d->log.phase == CN_LOG_CREATING || cn_durable_snapshot_is_requested(d)) {
 		return true;
@@ -226,8 +230,8 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 		d->log.snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] == 0) {
 		enough = 0;
 	}
-	return log_len >= enough && d->apply.last_write != 0 &&
-	       d->apply.point.index > d->log.snapshot.point.index &&
+	return (cn_durable_applied_log_len(d) >= enough || cn_durable_room_is_short(d)) &&
+	       d->apply.last_write != 0 && d->apply.point.index > d->log.snapshot.point.index &&
 	       d->apply.point.index <= d->log.safe;
 }
 

@@ -43,6 +43,12 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	return 2 * n > d->history.voters.n;
 }
 
+static bool others_can_outvote(const struct cn_durable *d)
+{
+	return d->history.voters.n > 2 ||
+	       !cn_durable_is_voter(&d->history.voters, d->log.state.replica);
+}
+
 /** @return whether two other voters have found that they differ from each other */
 static bool peers_dispute(const struct cn_durable *d)
 {
@@ -120,8 +126,8 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
 
 	/* A peer that restarts behind a snapshot has no sums that show the difference again. */
-	if (s->verdict.verdict == CN_REPLIES_DIFFER && !peers_dispute(d) &&
-		!CN_MUTANT(spans_restart_acquits)) {
+	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_can_outvote(d) && !peers_dispute(d) &&
+		!CN_MUTANT(fitness_restart_acquits)) {
 		return s->verdict;
 	}
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {

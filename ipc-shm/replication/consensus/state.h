@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The parts of a durable replica's state. Each is changed by the file that its comment names. */
+/* The parts of a durable replica's state. Each belongs to the file that its comment names. */
 #ifndef CN_DURABLE_STATE_H
 #define CN_DURABLE_STATE_H
 
@@ -122,6 +122,8 @@ struct cn_durable_log {
 	struct cn_formatted *formatted;  /**< for the next append, or NULL */
 	struct cn_snapshot_info snapshot;
 	uint64_t snapshot_len, disk_len;
+	/** What apply.c's `applied_len` will be at the last entry; higher after a truncation. */
+	uint64_t appended_len;
 	uint64_t padding;    /**< of the batches that were appended since that snapshot [bytes] */
 	uint64_t safe;       /**< the entries up to here are on this disk and committed */
 	uint64_t committed;  /**< the same, by the state file or a report; applies nothing */

@@ -41,6 +41,8 @@ struct cn_fs {
 	bool (*is_detached)(struct cn_fs *fs);
 	/** Opens and locks what the path names now, and makes that directory if it is missing. */
 	int (*reattach)(struct cn_fs *fs);
+	/** Of the file system, for an ordinary user [bytes]; UINT64_MAX if it does not tell. */
+	uint64_t (*free_space)(struct cn_fs *fs);
 	/** Calls visit() for each name. visit() may create, rename and remove files. */
 	int (*list)(
 		struct cn_fs *fs, void (*visit)(void *context, const char *name), void *context);

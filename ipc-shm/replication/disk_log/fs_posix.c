@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -423,11 +424,21 @@ static int remember_place(struct posix_fs *posix)
 	return 0;
 }
 
+static uint64_t free_space(struct cn_fs *fs)
+{
+	struct statvfs st;
+
+	return fstatvfs(((struct posix_fs *)fs)->directory, &st) == 0 && st.f_blocks != 0
+		       ? (uint64_t)st.f_bavail * st.f_frsize
+		       : UINT64_MAX;
+}
+
 static const struct cn_fs posix_calls = {
 	.lock = lock,
 	.unlock = unlock,
 	.is_detached = is_detached,
 	.reattach = reattach,
+	.free_space = free_space,
 	.list = list,
 	.rename = rename_file,
 	.remove = remove_file,

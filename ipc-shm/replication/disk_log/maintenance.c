@@ -71,6 +71,40 @@ void cn_store_discard_unused(struct cn_store *store)
 	atomic_store_explicit(&store->maintenance.has_trash, true, memory_order_release);
 }
 
+struct census {
+	struct cn_store *store;
+	uint64_t len;
+};
+
+static void count_if_freeable(void *context, const char *name)
+{
+	struct census *census = context;
+	struct cn_fs *fs = census->store->fs;
+	struct cn_fs_stamp stamp;
+	uint64_t number;
+	const enum cn_file_kind kind = cn_format_parse_name(name, &number);
+
+	if (kind == CN_FILE_SPARE) {
+		census->len += census->store->options.segment_len;
+	} else if (kind == CN_FILE_TRASH && fs->stamp(fs, name, -1, &stamp) == 0) {
+		census->len += stamp.len;
+	}
+}
+
+uint64_t cn_store_capacity(struct cn_store *store)
+{
+	/* Read first, so that a file that maintenance deletes meanwhile does not count twice. */
+	const uint64_t free_len = store->fs->free_space(store->fs);
+	struct census census = {store, store->segments_len + store->snapshot_len};
+
+	if (free_len == UINT64_MAX) {
+		return UINT64_MAX;
+	}
+	census.len += store->next_snapshot_file.file >= 0 ? store->next_snapshot_len : 0;
+	(void)store->fs->list(store->fs, count_if_freeable, &census); /* or else it is too low */
+	return free_len + census.len;
+}
+
 void cn_store_want_spare(struct cn_store *store)
 {
 	_Atomic enum cn_spare *spare = &store->maintenance.spare;

@@ -108,7 +108,10 @@ enum cn_store_op {
 	 * of them. It may stop early, but gives one if it fits; none behind the end of the log.
 	 */
 	CN_STORE_READ,
-	/** Starts a snapshot of `snapshot`, own or received, and gives up an unfinished one. */
+	/**
+	 * Starts a snapshot of `snapshot`, own or received, and gives up an unfinished one. Deletes
+	 * the spare segments if fewer than `keep` bytes are free.
+	 */
 	CN_STORE_SNAPSHOT_BEGIN,
 	/** Adds the chunk data[len], of 1 to CN_STORE_CHUNK_MAX bytes. */
 	CN_STORE_SNAPSHOT_WRITE,
@@ -185,7 +188,9 @@ struct cn_store_request {
 	enum cn_store_result result;
 	int error; /**< always set: the errno behind `text`, or 0 */
 	struct cn_log_point last;
-	uint64_t padding;             /**< what the batch takes on disk beyond `len` [bytes] */
+	uint64_t padding; /**< what the batch takes on disk beyond `len` [bytes] */
+	/** LOAD, CHECK: what the directory could take, its own files included [bytes]. */
+	uint64_t capacity;
 	uint64_t first;               /**< always set: the lowest index that the log has now */
 	uint64_t disk_len;            /**< always set: of segments and snapshot [bytes] */
 	char text[CN_STORE_TEXT_MAX]; /**< always set: empty, or file, offset and cause */

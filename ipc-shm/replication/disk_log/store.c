@@ -184,6 +184,10 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 	case CN_STORE_READ:
 		return cn_log_read(store, request);
 	case CN_STORE_SNAPSHOT_BEGIN:
+		if (store->fs->free_space(store->fs) < request->keep &&
+			!CN_MUTANT(room_spares_stay)) {
+			cn_reuse_drop(store);
+		}
 		return cn_snapshot_begin(store, &request->snapshot);
 	case CN_STORE_SNAPSHOT_WRITE:
 		return cn_snapshot_write(store, request->data, request->len);
@@ -308,6 +312,9 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 		request->last = store->last;
 	}
 	request->error = request->result == CN_STORE_OK ? 0 : store->error;
+	if (request->op == CN_STORE_LOAD || request->op == CN_STORE_CHECK) {
+		request->capacity = cn_store_capacity(store);
+	}
 	request->first = cn_log_first(store);
 	request->disk_len = store->segments_len + store->snapshot_len;
 	memcpy(request->text, store->text, strlen(store->text) + 1);

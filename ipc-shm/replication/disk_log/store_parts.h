@@ -207,6 +207,8 @@ const void *cn_store_zeros(void);
 void cn_store_discard(struct cn_store *store, const char *name, uint64_t number);
 /** Renames to trash the segments and snapshots that do not count. @role owner */
 void cn_store_discard_unused(struct cn_store *store);
+/** @return as `capacity` of a request @role owner */
+uint64_t cn_store_capacity(struct cn_store *store);
 /** Has a segment of zeros prepared, unless there is one. @role owner */
 void cn_store_want_spare(struct cn_store *store);
 /** Paces that work by the append of `span` bytes that was just made. @role owner */

@@ -50,7 +50,7 @@ static bool awaits_snapshot(const struct cn_service_client *c)
 	return c->phase == CN_PHASE_READY &&
 	       (c->follower.mode == CN_FOLLOWER_SNAPSHOT ||
 		       c->follower.mode == CN_FOLLOWER_CHUNKS) &&
-	       !CN_MUTANT(failover_snapshot_retried_for_ever);
+	       !CN_MUTANT(snapshot_retried_for_ever);
 }
 
 /** A slow path gets more time, but a dead address must not use up the session's. */

@@ -57,7 +57,7 @@ static void start(struct cn_service_connection *c)
 	struct cn_snapshot_info info;
 
 	if (feed->may_skip && feed->next != CORONET_FOLLOW_OLDEST &&
-		feed->next < cn_server_oldest(s) && !CN_MUTANT(service_never_skips)) {
+		feed->next < cn_server_oldest(s) && !CN_MUTANT(follower_never_skips)) {
 		const uint64_t next = cn_durable_export_start(s->replica, feed->next, feed->chain);
 
 		following.number = feed->next = next >= cn_server_oldest(s) ? next : feed->next;

@@ -156,12 +156,23 @@ void simfs_cut(struct inode *inode, size_t len)
 	inode->stored_len = CN_MIN(inode->stored_len, len);
 }
 
+static uint64_t free_len(const struct cn_simfs *sim)
+{
+	return sim->capacity == 0 ? UINT64_MAX
+				  : sim->capacity - CN_MIN(sim->capacity, cn_simfs_used(sim));
+}
+
+static uint64_t free_space(struct cn_fs *fs)
+{
+	return free_len(sim_of(fs));
+}
+
 static int extend(const struct cn_simfs *sim, struct inode *inode, size_t len)
 {
 	if (len <= inode->cached_len) {
 		return 0;
 	}
-	if (sim->full) {
+	if (sim->full || len - inode->cached_len > free_len(sim)) {
 		return -ENOSPC;
 	}
 	if (len > inode->cap) {
@@ -376,11 +387,15 @@ static int allocate(struct cn_fs *fs, int file, uint64_t len)
 
 static int shrink(struct cn_fs *fs, int file, uint64_t len)
 {
+	struct inode *inode = inode_of(sim_of(fs), file);
+
 	if (!survives(sim_of(fs))) {
 		return -EIO;
 	}
-	sim_of(fs)->has_harmed_link |= inode_of(sim_of(fs), file)->has_link;
-	simfs_cut(inode_of(sim_of(fs), file), (size_t)len);
+	sim_of(fs)->has_harmed_link |= inode->has_link;
+	simfs_cut(inode, (size_t)len);
+	/* A file is shrunk in many steps, and each would clear the whole buffer again. */
+	inode->cap = CN_MIN(inode->cap, CN_ALIGN_UP((size_t)len, (size_t)SECTOR));
 	return 0;
 }
 
@@ -470,6 +485,7 @@ static const struct cn_fs simulated_calls = {
 	.lock = lock,
 	.unlock = unlock,
 	.is_detached = is_detached,
+	.free_space = free_space,
 	.list = list,
 	.rename = rename_file,
 	.remove = remove_file,
@@ -595,6 +611,11 @@ void cn_simfs_replace(struct cn_simfs *sim)
 	sim->full = sim->refuses_overwrites = sim->spares_watermark = false;
 	sim->syncs_left = NEVER;
 	simfs_store_names(sim, 0);
+}
+
+void cn_simfs_set_capacity(struct cn_simfs *sim, uint64_t len)
+{
+	sim->capacity = len;
 }
 
 void cn_simfs_set_full(struct cn_simfs *sim, bool full)

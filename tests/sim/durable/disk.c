@@ -91,7 +91,7 @@ bool disk_recover(struct slot *s)
 /** A disk that has had a fault, or lacks syncs, may hold less than it has reported. */
 static void check_trim(const struct slot *s, const struct cn_store_request *r)
 {
-	const struct cn_voters *voters = cn_durable_known_voters(s->d);
+	const struct cn_voters *voters = &s->trim_voters;
 
 	for (uint32_t i = 0; i < voters->n && run.retains && !s->was_full && !s->harmed; i++) {
 		const struct slot *voter = &run.slots[voters->ids[i] - 1];
@@ -198,6 +198,9 @@ void disk_submit(void *env, struct cn_store_request *request)
 			(s->saved.index != 0 ? CN_MAX(s->saved.index, s->saved_sessions) : 0)) {
 		VIOLATE("D1", "replica %u gives up log that its program has not stored",
 			s->node->id);
+	}
+	if (request->op == CN_STORE_TRIM) {
+		s->trim_voters = *cn_durable_known_voters(s->d);
 	}
 	s->requests[s->n_submitted % CN_DURABLE_REQUESTS_MAX] = request;
 	if (s->n_submitted++ == s->n_executed) {

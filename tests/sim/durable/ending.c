@@ -25,6 +25,28 @@ static bool awaits_first_version(const struct cn_durable *d)
 	return cn_durable_has_opening(d) && d->apply.last_write == 0 && d->config.min_version != 0;
 }
 
+/** A replica that differs gives no snapshot, so the only state that is left may be of no use. */
+static bool lacks_fit_donor(void)
+{
+	uint64_t wanted = 0;
+	uint64_t offered = 0;
+	bool has_odd = false;
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (!ending_is_live(s) || s->d == NULL) {
+			continue;
+		}
+		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) ||
+			   cn_durable_snapshot_differs(&s->d->log.snapshot);
+		if (s->d->receiver.wanted) {
+			wanted = CN_MAX(wanted, s->d->receiver.pull.min_index);
+		} else if (cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {
+			offered = CN_MAX(offered, s->d->apply.point.index);
+		}
+	}
+	return has_odd && offered < wanted;
+}
+
 static enum standing standing(void)
 {
 	const struct cn_durable *best = NULL;
@@ -50,7 +72,7 @@ static enum standing standing(void)
 	if (run.n_acked == 0 && (~live & ((1u << run.n_founders) - 1)) == 0) {
 		return ENOUGH;
 	}
-	if (best == NULL || best->log.last.epoch == 0) {
+	if (best == NULL || best->log.last.epoch == 0 || lacks_fit_donor()) {
 		return TOO_FEW;
 	}
 	voters = cn_durable_or_founders(best, &best->log.voters[0]);
@@ -75,6 +97,7 @@ static const struct slot *straggler(void)
 
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		enum coronet_replica_reason reason;
+		bool only_follows;
 
 		if (!ending_is_live(s)) {
 			continue;
@@ -86,8 +109,11 @@ static const struct slot *straggler(void)
 		reason = cn_durable_reason(s->d);
 		first = first != NULL ? first : s;
 		has_voter |= reason == CORONET_REASON_NONE;
-		if ((reason != CORONET_REASON_NOT_ADDED &&
-			    (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
+		/* D13 says whether a check has named the right replica. */
+		only_follows = reason == CORONET_REASON_NOT_ADDED ||
+			       (reason == CORONET_REASON_DIFFERS &&
+				       cn_durable_own_difference(s->d) == CN_DIFFERENCE_ODD);
+		if ((!only_follows && (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
 			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
 			return s;
 		}

@@ -15,6 +15,5 @@ int main(int argc, char **argv)
 			.n_marks = N_MARKS,
 			.n_rare = N_RARE_MARKS,
 			.marks = marks,
-			.run = cn_durable_run,
-			.known = cn_durable_known});
+			.run = cn_durable_run});
 }

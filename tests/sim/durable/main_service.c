@@ -26,6 +26,5 @@ int main(int argc, char **argv)
 			.n_marks = CN_ARRAY_LEN(marks),
 			.n_rare = 3,
 			.marks = marks,
-			.run = run_seed,
-			.known = cn_durable_known});
+			.run = run_seed});
 }

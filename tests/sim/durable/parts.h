@@ -9,8 +9,6 @@
 /* run.c */
 /** Runs one seed, adds to marks[N_MARKS], and reports the violations. */
 void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
-/** The rare violations of those runs that are known. They lose no write. */
-extern const struct cn_seeds_known cn_durable_known[];
 /** The process gets a turn at that time, or sooner. */
 void process_wake(struct slot *s, cn_ns at);
 /** Ends the process, if there is one; the next starts some time later. */
@@ -121,6 +119,10 @@ void upgrade_configure(const struct slot *s, struct coronet_replica_config *conf
 void upgrade_start(struct slot *s);
 /** Checks a write's version. @return the rules that the program applies it with */
 uint64_t upgrade_rules(const struct slot *s, const struct coronet_write *w);
+/** @return the delay that the program's rules give this write's timer */
+cn_ns upgrade_timer_delay(const struct slot *s, const struct coronet_write *w, cn_ns delay);
+/** Whether a replica with other rules may have met no majority to be compared with. */
+bool upgrade_may_fire_wrongly(void);
 void upgrade_note_answer(struct slot *s, uint64_t epoch);
 /** Checks that a verdict on the replies has a cause. */
 void upgrade_watch(const struct slot *s);

@@ -203,6 +203,9 @@ static long snapshot_read(void *context, void *buf)
 	uint64_t *words = buf;
 
 	cn_assert(s->snapshot_open);
+	if (s->d->snapshot.reader != CN_READER_DISK && !cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {
+		VIOLATE("D17", "replica %u gives away a state that differs", s->node->id);
+	}
 	if (s->n_chunks == run.n_chunks) {
 		return 0;
 	}

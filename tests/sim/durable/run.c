@@ -158,6 +158,8 @@ static void watch(struct slot *s)
 	if (d->n_rollbacks != 0 && (!run.no_sync || run.n_restarts == 0)) {
 		VIOLATE("D1", "replica %u takes applied writes back", s->node->id);
 	}
+	/* A founder without an entry joins a recovered group as any empty directory does. */
+	s->harmed |= d->log.state.mark == CN_MARK_EMPTY && run.recovered && s->reached.index == 0;
 	if (marked && !s->harmed && !s->spare) {
 		VIOLATE("D7", "replica %u is marked without a cause: %s", s->node->id, d->text);
 	}
@@ -363,9 +365,6 @@ static void open_slot(struct slot *s, uint32_t idx, uint64_t seed)
 	s->idle_until = cn_rng_scale(&run.rng, 4 * token);
 	process_wake(s, 0);
 }
-
-const struct cn_seeds_known cn_durable_known[] = {
-	{"D7", "is marked without a cause"}, {"D15", "trims entry"}, {NULL, NULL}};
 
 void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {

@@ -25,7 +25,8 @@
  * begins. D13: a check names the replica that differs, and no other. D14: while the sequencer and a
  * majority are sound and reach each other, commits go on, whatever the other nodes do. D15: within
  * the program's limit, a trim spares what another voter lacks. D16: with own_state, no received
- * snapshot stays beside a state that is stored.
+ * snapshot stays beside a state that is stored. D17: no peer or mirror gets the state of a replica
+ * that is known to differ.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -139,13 +140,14 @@ struct slot {
 	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
 	uint32_t n_submitted, n_executed, n_taken;
 	cn_ns disk_delay, disk_slow_until;
-	bool tear_power;             /**< the crash that is armed is a power failure */
-	bool was_full;               /**< a request has ever met a shortage */
-	bool harmed;                 /**< its disk has ever had a fault that may mark it */
-	bool suspect;                /**< and no repair has been seen since */
-	uint64_t promised, answered; /**< the last epoch that it has stored, and answered */
-	uint64_t owes;               /**< the highest index that it has ever applied */
-	struct cn_log_point reached; /**< the latest entry that it has ever had */
+	bool tear_power;              /**< the crash that is armed is a power failure */
+	bool was_full;                /**< a request has ever met a shortage */
+	bool harmed;                  /**< its disk has ever had a fault that may mark it */
+	bool suspect;                 /**< and no repair has been seen since */
+	uint64_t promised, answered;  /**< the last epoch that it has stored, and answered */
+	uint64_t owes;                /**< the highest index that it has ever applied */
+	struct cn_log_point reached;  /**< the latest entry that it has ever had */
+	struct cn_voters trim_voters; /**< that it knew when it asked for its last trim */
 
 	/* Its program. */
 	struct state state, saved, frozen;

@@ -50,6 +50,11 @@ uint32_t service_version_at(uint64_t index)
 	return n != 0 ? run.history.at[n - 1].version : 0;
 }
 
+bool service_has_few_timers(void)
+{
+	return limits.timers != CN_SESSIONS_LIMITS.timers;
+}
+
 uint64_t service_n_requests(uint64_t session)
 {
 	return count(REQUEST, session, 0, &(uint64_t){0});
@@ -94,7 +99,9 @@ static void apply_request(struct slot *s, const struct coronet_write *w, bool is
 			(struct event){REPLY, to[i], w->index});
 	}
 	if (r->delay != 0) {
-		record(s, is_first, cn_sessions_wake_at(all, w->time_ns + r->delay, w->index),
+		record(s, is_first,
+			cn_sessions_wake_at(
+				all, w->time_ns + upgrade_timer_delay(s, w, r->delay), w->index),
 			(struct event){TIMER_SET, w->index, w->time_ns + r->delay});
 	}
 	for (size_t i = 0; i < cn_sessions_count(all); i++) {
@@ -122,8 +129,9 @@ uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_fi
 	}
 	if (w->kind == CORONET_WRITE_TIMER) {
 		(void)count(TIMER_SET, w->tag, 1, &due);
-		EXPECT(w->time_ns >= due && count(TIMER_FIRED, w->tag, 0, &due) == 0, "V4",
-			"timer %lu fires early or again, at index %lu", w->tag, w->index);
+		EXPECT((w->time_ns >= due && count(TIMER_FIRED, w->tag, 0, &due) == 0) ||
+				upgrade_may_fire_wrongly(),
+			"V4", "timer %lu fires early or again, at index %lu", w->tag, w->index);
 		*CN_TRACE_PUSH(&events) = (struct event){TIMER_FIRED, w->tag, 0};
 		run.marks[MARK_TIMER]++;
 	} else {
@@ -244,7 +252,7 @@ void service_end(void)
 		const struct event *e = &events.at[i];
 
 		EXPECT(e->kind != TIMER_SET ||
-				count(TIMER_FIRED, e->subject, 0, &(uint64_t){0}) == 1,
+				count(TIMER_FIRED, e->subject, 0, &(uint64_t){0}) != 0,
 			"V4", "timer %lu is lost", e->subject);
 	}
 }

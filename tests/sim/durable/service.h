@@ -17,6 +17,7 @@
  * write's version is within its program's range, and the same in each replay, reply, follower and
  * mirror. V10: the version rises only with each voter's answer, and does rise then. V11: replies
  * are found to differ just if the rules do, and `ok-to-stop` then lets only that replica stop.
+ * V4 and D2 hold beside that replica too, although its replay has other timers.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H
@@ -42,6 +43,8 @@ extern struct cn_sim_port ports[SLOTS_MAX];
 uint64_t service_reply_index(uint64_t session, uint64_t serial);
 /** @return the version of the history's write at this index, or of the last one before */
 uint32_t service_version_at(uint64_t index);
+/** Whether the limit on timers can be reached, so that other timers would change the state. */
+bool service_has_few_timers(void);
 uint64_t service_n_requests(uint64_t session);
 /** Whether the history has ended the session, or dropped its replies. */
 bool service_has_ended(uint64_t session);

@@ -26,6 +26,9 @@ static struct {
 	bool is_raised;                              /**< some election has decided on version 2 */
 	const struct slot *odd;                      /**< its program has other rules */
 	bool had_odd;
+	uint64_t odd_until;   /**< the last index at which those rules set another timer */
+	uint64_t n_incidents; /**< with the start of that program */
+	bool was_disturbed;   /**< a peer has failed while that replica was to be compared */
 	uint64_t nonce;
 	CN_TRACE_VEC(struct consent) consents;
 } plan;
@@ -55,7 +58,17 @@ uint64_t upgrade_rules(const struct slot *s, const struct coronet_write *w)
 	return w->version + (s == plan.odd);
 }
 
+cn_ns upgrade_timer_delay(const struct slot *s, const struct coronet_write *w, cn_ns delay)
+{
+	return s == plan.odd && w->index <= plan.odd_until ? delay / 2 : delay;
+}
+
 /* The predicates. */
+
+bool upgrade_may_fire_wrongly(void)
+{
+	return plan.was_disturbed || (plan.odd != NULL && ending_n_incidents() > plan.n_incidents);
+}
 
 void upgrade_note_answer(struct slot *s, uint64_t epoch)
 {
@@ -258,6 +271,8 @@ static void forget_the_version(void)
 	process_end(odd, false);
 	plan.odd = odd;
 	plan.had_odd = true;
+	plan.odd_until = service_has_few_timers() ? 0 : last_write();
+	plan.n_incidents = n_incidents;
 	ending_wait(1);
 	since = run.sim->now;
 	for (uint32_t i = 0; i < 16 * COMPARE_TOKENS && ending_n_incidents() <= n_incidents; i++) {
@@ -271,6 +286,7 @@ static void forget_the_version(void)
 			"V11", "replica %u is not named, or may not be stopped", odd->node->id);
 		run.marks[MARK_HALTED]++;
 	}
+	plan.was_disturbed = upgrade_may_fire_wrongly();
 	process_end(odd, false);
 	plan.odd = NULL;
 }

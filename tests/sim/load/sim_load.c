@@ -6,9 +6,10 @@
  *
  * W1: a client that polls keeps its session. W2: a dead client's session ends in bounded time. W3:
  * away from faults, a modest client's wait has a bound that no backlog enters. W4: memory stays
- * within its limits. W5: each call completes.
+ * within its limits. W5: each call completes. Every fourth seed is a run of finite_disks.c instead.
  */
 #include "ipc-shm/replication/consensus/parts.h"
+#include "tests/sim/load/finite_disks.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/seeds.h"
 #include "tests/unit/durable/bed_service.h"
@@ -32,6 +33,7 @@
 	X(BACKPRESSURE, "steps in which requests waited for their client to read") \
 	X(FAILOVER, "failovers") \
 	X(EXPIRED, "sessions of dead clients that have ended") \
+	X(SNAPSHOT, "snapshots on finite disks") \
 	X(SLOW_QUERY, "queries of seconds")
 /* clang-format on */
 #define ENUMERATOR(name, text) MARK_##name,
@@ -369,6 +371,10 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 {
 	memset(&run, 0, sizeof run);
 	*ret = (struct cn_check){0};
+	if (seed % 4 == 0) {
+		marks[MARK_SNAPSHOT] += cn_finite_disks_run(seed, verbose, ret);
+		return;
+	}
 	run.rng = cn_rng_init(seed, 40);
 	run.check = ret;
 	run.marks = marks;

@@ -61,6 +61,7 @@ static bool snapshot_begin(void *context)
 	r->frozen = r->n_applied;
 	r->n_chunks_sent = 0;
 	r->n_snapshots++;
+	cn_sim_port_spend(&bed.ports[r - bed.replicas], r->snapshot_cost);
 	return !r->refuses_snapshots;
 }
 
@@ -68,8 +69,9 @@ static long snapshot_read(void *context, void *buf)
 {
 	struct cn_bed_replica *r = context;
 
+	memset(buf, 0, r->chunk_len);
 	memcpy(buf, &r->frozen, sizeof r->frozen);
-	return r->n_chunks_sent++ > r->n_copies ? 0 : (long)sizeof r->frozen;
+	return r->n_chunks_sent++ > r->n_copies ? 0 : (long)CN_MAX(r->chunk_len, sizeof r->frozen);
 }
 
 static void snapshot_end(void *context)
@@ -88,11 +90,12 @@ static void restore_begin(void *context)
 static bool restore_chunk(void *context, const void *data, size_t len)
 {
 	struct cn_bed_replica *r = context;
-	bool rejects = r->rejects_chunk || r->rejects_always || len != sizeof r->n_applied;
+	bool rejects = r->rejects_chunk || r->rejects_always ||
+		       len != CN_MAX(r->chunk_len, sizeof r->n_applied);
 
 	r->rejects_chunk = false;
 	if (!rejects) {
-		memcpy(&r->n_applied, data, len);
+		memcpy(&r->n_applied, data, sizeof r->n_applied);
 	}
 	return !rejects;
 }
@@ -191,8 +194,9 @@ static cn_ns host_clock(void *env)
 
 void cn_bed_open(uint32_t replicas)
 {
-	bed = (struct cn_durable_bed){
-		.limits = CN_DURABLE_LIMITS, .server_limits = CN_SERVER_LIMITS};
+	bed = (struct cn_durable_bed){.limits = CN_DURABLE_LIMITS,
+		.server_limits = CN_SERVER_LIMITS,
+		.segment_len = 32768};
 	bed.limits.record_delay = 0;
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].fs = cn_simfs_open(i);
@@ -316,7 +320,7 @@ static void open_store(struct cn_bed_replica *r)
 {
 	struct cn_store_options options = {.name = "bed",
 		.random = ++bed.n_starts,
-		.segment_len = 32768,
+		.segment_len = bed.segment_len,
 		.no_sync = r->config.no_sync};
 	char text[CN_STORE_TEXT_MAX];
 

@@ -65,7 +65,9 @@ struct cn_bed_replica {
 	/** Its rules add these to a reply's length and a timer's tag. */
 	uint64_t odd_reply, odd_timer;
 	uint32_t n_restores, n_snapshots;
-	uint32_t n_copies; /**< a snapshot repeats the state so often */
+	uint32_t n_copies;   /**< a snapshot repeats the state so often */
+	uint32_t chunk_len;  /**< not 0: each of those is padded to so many bytes */
+	cn_ns snapshot_cost; /**< the time that snapshot_begin() takes */
 	uint32_t n_chunks_sent;
 	bool rejects_chunk, rejects_always, refuses_snapshots;
 };
@@ -75,6 +77,7 @@ struct cn_durable_bed {
 	struct cn_durable_limits limits; /**< for the next start; no larger than at first */
 	struct cn_server_limits server_limits;
 	struct cn_sim_port ports[CN_BED_REPLICAS]; /**< of the replicas with `service` */
+	uint32_t segment_len;                      /**< for the next start [bytes] */
 	cn_ns now;
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */

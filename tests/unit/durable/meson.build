@@ -39,3 +39,6 @@ test('durable_sessions', executable('test_sessions', 'test_sessions.c',
 test('service_upgrade', executable('test_service_upgrade', 'test_service_upgrade.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_fitness', executable('test_service_fitness', 'test_service_fitness.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -41,7 +41,7 @@ static void the_log_for_an_absent_voter_leaves_room(void **state)
 {
 	(void)state;
 	keep_log_for_c();
-	cn_durable_note_free_space(a->d, 100 * 10000);
+	cn_simfs_set_capacity(a->fs, cn_simfs_used(a->fs) + 100 * 10000);
 	cn_bed_run(CN_SEC(2));
 	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
 }
@@ -76,6 +76,18 @@ static void a_received_snapshot_outdates_positions(void **state)
 	assert_true(cn_bed_status(d).disk_len > 200 * 10000);
 }
 
+/** The trim behind A's snapshot still waits for C when D gets its vote. */
+static void a_new_voter_counts_at_the_next_trim(void **state)
+{
+	(void)state;
+	keep_log_for_c();
+	start(d);
+	cn_bed_run(CN_SEC(2));
+	a->refuses_snapshots = true;
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_DONE);
+	assert_int_equal(a->d->retention.n, 3);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -84,6 +96,7 @@ int main(int argc, char **argv)
 		TEST(the_log_for_an_absent_voter_leaves_room),
 		TEST(a_full_disk_ends_the_wait_for_a_voter),
 		TEST(a_received_snapshot_outdates_positions),
+		TEST(a_new_voter_counts_at_the_next_trim),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Only a snapshot lets the log be trimmed, so a log that has taken the snapshot's room can never be
+ * freed. When room gets short, the snapshot is therefore taken early, and the log shares out what
+ * is left over the time that the snapshot takes. The commits slow down with the majority's logs,
+ * and the writers get backpressure. With room to spare, nothing here has an effect.
+ */
+#include "ipc-shm/replication/consensus/room.h"
+
+#include "ipc-shm/replication/consensus/parts.h"
+
+static uint64_t left_of(uint64_t limit, uint64_t used)
+{
+	return limit - CN_MIN(limit, used);
+}
+
+/** Files grow by segments, a quarter of `log_min`: the open one, the next, and one being freed. */
+static uint64_t free_len(const struct cn_durable *d)
+{
+	return left_of(d->room.capacity, d->log.disk_len + d->host.limits.log_min / 4 * 3);
+}
+
+/** Each write in the log may add to the state. */
+static uint64_t next_snapshot_len(const struct cn_durable *d)
+{
+	return d->log.snapshot_len + cn_durable_applied_log_len(d) +
+	       left_of(d->log.appended_len, d->apply.applied_len);
+}
+
+/** A snapshot frees whole segments. With own_state it is a note, which needs no room. */
+static bool snapshot_would_help(const struct cn_durable *d)
+{
+	return !d->config.own_state && cn_durable_applied_log_len(d) >= d->host.limits.log_min / 4;
+}
+
+/** Until then `disk_len` counts log that the last snapshot has replaced. */
+static bool awaits_trim(const struct cn_durable_log *log)
+{
+	return CN_MAX(log->trimmed, log->capped) < log->snapshot.point.index ||
+	       (log->io.open && log->io.request.op == CN_STORE_TRIM);
+}
+
+void cn_durable_room_begin(struct cn_durable *d)
+{
+	d->room = (struct cn_durable_room){
+		.capacity = d->room.capacity, .need = next_snapshot_len(d)};
+}
+
+bool cn_durable_room_is_short(const struct cn_durable *d)
+{
+	/* Where not even the last snapshot would fit, an attempt would only fill the disk. */
+	return free_len(d) <= next_snapshot_len(d) + cn_durable_applied_log_len(d) / 2 &&
+	       d->room.capacity >= d->log.disk_len + d->log.snapshot_len &&
+	       snapshot_would_help(d) && !awaits_trim(&d->log) && !CN_MUTANT(room_snapshot_late);
+}
+
+/** Half of the budget is free at once, and the rest in step with the snapshot. */
+static bool outruns_snapshot(struct cn_durable *d)
+{
+	struct cn_durable_room *r = &d->room;
+	/* Behind a peer's snapshot, the own one needs its share. */
+	const uint64_t steps = d->snapshot.reader == CN_READER_PEER ? 2048 : 1024;
+	const uint64_t done = CN_MIN(r->copied, r->need) * 1024 / CN_MAX(r->need, 1u);
+
+	/* An append also needs room in the snapshot after this one. A trim raises the budget. */
+	r->budget = CN_MAX(r->budget, left_of(free_len(d), r->need) / 2);
+	/* `appended` moves smoothly, but lacks the unused ends of segments. */
+	return r->appended >= r->budget / 2 + r->budget / 2 / steps * done ||
+	       free_len(d) + d->host.limits.log_min / 4 <= CN_MAX(r->need, r->copied);
+}
+
+bool cn_durable_room_holds_log(struct cn_durable *d)
+{
+	const bool is_whole = d->apply.phase == CN_STATE_WHOLE;
+
+	if (d->config.own_state || CN_MUTANT(room_log_takes_all)) {
+		return false;
+	}
+	if (d->snapshot.file == CN_FILE_OPEN ||
+		(d->snapshot.reader == CN_READER_PEER && snapshot_would_help(d))) {
+		return outruns_snapshot(d);
+	}
+	if (CN_LIKELY(free_len(d) > next_snapshot_len(d))) {
+		return false;
+	}
+	/* A snapshot frees only what is applied. Neither of these needs an append to go on. */
+	if ((is_whole || d->apply.phase == CN_STATE_RESTORING) &&
+		d->apply.point.index < d->log.safe) {
+		return true;
+	}
+	return is_whole && snapshot_would_help(d) && cn_durable_snapshot_is_due(d);
+}

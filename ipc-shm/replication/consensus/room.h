@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The room on the disk that the log must leave for the next snapshot. */
+#ifndef CN_DURABLE_ROOM_H
+#define CN_DURABLE_ROOM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct cn_durable;
+
+/** All in bytes. The last four are of the snapshot that is being written, sent or received. */
+struct cn_durable_room {
+	uint64_t capacity; /**< as the store has last reported it */
+	uint64_t need;     /**< its expected length */
+	uint64_t copied;   /**< of that */
+	uint64_t budget;   /**< for the log, until it is whole */
+	uint64_t appended; /**< of that */
+};
+
+/** A snapshot begins, for the disk or a peer, or from a peer. @role owner */
+void cn_durable_room_begin(struct cn_durable *d);
+
+/** @return whether a snapshot is due early, while it still has room. @role owner */
+bool cn_durable_room_is_short(const struct cn_durable *d);
+
+/** @return whether the next append has to wait for a snapshot. @role owner */
+bool cn_durable_room_holds_log(struct cn_durable *d);
+
+#endif

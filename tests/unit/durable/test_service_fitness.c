@@ -1,0 +1,478 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A replica in doubt does no harm: directed plays with other rules, failed checks, failing
+ * handshakes and second processes. With the arguments MUTANT PLAY it runs one.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+#include "tests/unit/durable/service_steps.h"
+
+#define COMPARED CN_SEC(2)
+
+static struct cn_bed_replica *const e = &bed.replicas[4];
+
+static void restart(struct cn_bed_replica *r)
+{
+	cn_bed_stop(r);
+	start(r);
+	cn_bed_serve(COMPARED);
+}
+
+/** Has each replica take a snapshot, and trim its log. */
+static void take_snapshots(void)
+{
+	write_some(a, 40, 4000);
+	cn_bed_serve(COMPARED);
+}
+
+static void make_odd(struct cn_bed_replica *r)
+{
+	r->odd_reply = 1;
+	assert_works(x);
+	cn_bed_serve(COMPARED);
+	assert_int_equal(cn_bed_status(r).replies.verdict, CN_REPLIES_DIFFER);
+}
+
+static bool is_ready_for_balancer(const struct cn_bed_replica *r)
+{
+	return cn_server_probe(bed.ports[r - bed.replicas].server);
+}
+
+static void make_sequencer(struct cn_bed_replica *r)
+{
+	for (uint32_t i = 0; i < 100 && !cn_durable_sequences(r->d); i++) {
+		write_some(r, 1, 8);
+		cn_bed_serve(CN_MS(10));
+	}
+	assert_true(cn_durable_sequences(r->d));
+}
+
+/* Timers. */
+
+/** C's replay has other timers, so the entries of those that have fired remove none of them. */
+static void replay_fires_no_timer(void **state)
+{
+	(void)state;
+	begin_service();
+	submit(x, REQUEST(.delay = CN_MS(10)));
+	cn_bed_serve(COMPARED);
+	assert_int_equal(APPLIED(a, TIMER), 1);
+	c->odd_timer = 1;
+	bed.has_no_reports = true;
+	restart(c);
+	bed.has_no_reports = false;
+	cn_bed_serve(CN_SEC(10));
+	assert_reason(c, DIFFERS);
+	assert_int_equal(APPLIED(a, TIMER), 1);
+	c->odd_timer = 0;
+	restart(c);
+	assert_reason(c, NONE);
+	assert_int_equal(APPLIED(a, TIMER), 1);
+}
+
+static void timers_fire_if_no_comparison_comes(void **state)
+{
+	(void)state;
+	begin_service();
+	submit(x, REQUEST(.delay = CN_MS(500)));
+	cn_bed_serve(MOMENT);
+	bed.has_no_reports = true;
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	start_all();
+	cn_bed_serve(CN_SEC(5));
+	assert_int_equal(APPLIED(a, TIMER), 1);
+}
+
+/* Clients. */
+
+static void odd_replica_only_votes(void **state)
+{
+	(void)state;
+	begin_service();
+	connect_to(y, c, CONFIG(.name = "y"));
+	make_odd(c);
+	assert_reason(c, DIFFERS);
+	assert_int_equal(cn_durable_write(c->d, "", 0, NULL), CS_ERR_TRY_AGAIN);
+	assert_false(is_ready_for_balancer(c));
+	assert_int_equal(report(c).clients, 0);
+	assert_works(y);
+	cn_bed_stop(b);
+	cn_bed_serve(COMPARED);
+	assert_true(cn_bed_status(c).is_copy);
+	assert_works(x);
+}
+
+static void nothing_is_blocked_without_a_majority(void **state)
+{
+	(void)state;
+	begin_service();
+	make_odd(c);
+	b->odd_reply = 2;
+	assert_works(x);
+	cn_bed_serve(2 * COMPARED);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		assert_reason(r, NONE);
+	}
+}
+
+static void others_end_the_odd_replicas_sessions(void **state)
+{
+	(void)state;
+	begin_service();
+	connect_to(y, c, CONFIG(.name = "y", .session_timeout_ms = 6000));
+	y->polls = false;
+	make_odd(c);
+	cn_bed_serve(CN_SEC(10));
+	assert_int_equal(report(a).sessions, 1);
+}
+
+static void failing_handshakes_turn_the_balancer_away(void **state)
+{
+	(void)state;
+	begin_service();
+	cn_durable_note_handshakes(a->d, CN_HANDSHAKES_NONE, 0);
+	cn_durable_note_handshakes(b->d, CN_HANDSHAKES_SOME, 0);
+	cn_bed_serve(MOMENT);
+	assert_false(is_ready_for_balancer(a) || is_ready_for_balancer(b));
+	assert_works(x);
+	cn_durable_note_handshakes(c->d, CN_HANDSHAKES_SOME, 0);
+	cn_bed_serve(MOMENT);
+	assert_true(!is_ready_for_balancer(a) && is_ready_for_balancer(b));
+}
+
+/* The sequencer. */
+
+static void odd_sequencer_resigns(void **state)
+{
+	(void)state;
+	begin_service();
+	make_sequencer(c);
+	make_odd(c);
+	assert_false(cn_durable_sequences(c->d));
+	assert_works(x);
+}
+
+static void two_odd_replicas_take_no_turns(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	cn_bed_service_open(5);
+	start(d);
+	start(e);
+	start_all();
+	connect_to(x, c, CONFIG(.name = "x"));
+	make_sequencer(a);
+	b->odd_reply = 1;
+	make_odd(a);
+	epoch = c->d->election.epoch;
+	cn_bed_serve(CN_SEC(5));
+	assert_int_equal(c->d->election.epoch, epoch);
+	assert_true(cn_bed_status(c).sequencer > 2);
+}
+
+/* Its state. */
+
+static void restart_of_the_peers_acquits_nobody(void **state)
+{
+	(void)state;
+	begin_service();
+	make_odd(c);
+	c->odd_reply = 0;
+	take_snapshots();
+	restart(a);
+	restart(b);
+	cn_bed_serve(CN_SEC(6));
+	assert_reason(c, DIFFERS);
+}
+
+/** B, which is emptied, has only C to ask while A's program refuses. */
+static void fill_beside_odd_replica(void)
+{
+	begin_service();
+	make_odd(c);
+	take_snapshots();
+	a->refuses_snapshots = true;
+	c->n_snapshots = 0;
+	wipe(b);
+}
+
+static void odd_replica_gives_no_snapshot(void **state)
+{
+	(void)state;
+	fill_beside_odd_replica();
+	bed.has_no_reports = true; /* B does not know, as with release 0.5.0 */
+	restart(b);
+	assert_int_equal(cn_bed_status(b).counters.snapshots_fetched + c->n_snapshots, 0);
+	a->refuses_snapshots = false;
+	cn_bed_serve(CN_SEC(20));
+	assert_int_equal(cn_bed_status(a).counters.snapshots_sent, 1);
+}
+
+/** Release 0.5.0 would give its snapshot, so the receiver must not ask. */
+static void odd_replica_is_not_asked(void **state)
+{
+	(void)state;
+	fill_beside_odd_replica();
+	restart(b);
+	cn_bed_serve(CN_SEC(10));
+	assert_true(b->d->receiver.n_attempts > 2);
+	assert_int_equal(cn_durable_peer(c->d, b->d->host.incarnation)->pull.transfer, 0);
+}
+
+static void backup_waits_for_the_comparison(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	c->odd_reply = 1;
+	bed.has_no_reports = true;
+	restart(c);
+	connect_to(y, c, CONFIG(.read_only = true));
+	cn_service_client_mirror(of(y), NULL);
+	cn_bed_serve(CN_SEC(1));
+	assert_int_equal(of(y)->follower.mode, CN_FOLLOWER_ENTRIES);
+	assert_int_equal(c->n_snapshots, 0);
+}
+
+/** The snapshot is taken before the verdict, and the start behind it would replay nothing odd. */
+static void odd_snapshot_is_replaced_at_the_start(void **state)
+{
+	(void)state;
+	begin_service();
+	bed.has_no_reports = true;
+	c->odd_reply = 1;
+	assert_works(x);
+	take_snapshots();
+	bed.has_no_reports = false;
+	cn_bed_serve(COMPARED);
+	c->odd_reply = 0;
+	restart(c);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 1);
+	assert_reason(c, NONE);
+}
+
+static void sole_voter_takes_its_odd_snapshot(void **state)
+{
+	(void)state;
+	begin_service();
+	make_odd(c);
+	take_snapshots();
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	cn_bed_recover(c, UINT32_MAX);
+	restart(c);
+	assert_reason(c, NONE);
+	assert_false(cn_durable_snapshot_differs(&c->d->log.snapshot));
+}
+
+/* Checks. */
+
+static void tell(const struct cn_bed_replica *r, enum cn_durable_difference difference)
+{
+	const uint64_t *group = a->d->log.state.group;
+	const struct {
+		struct cn_durable_header header;
+		struct cn_durable_verdict verdict;
+	} m = {{.magic = CN_DURABLE_MAGIC,
+		       .kind = CN_DURABLE_VERDICTS,
+		       .group = {group[0], group[1]}},
+		{a->d->election.epoch, r->config.id, difference}};
+
+	cn_bed_inject(&m, sizeof m);
+	cn_bed_serve(MOMENT);
+}
+
+static void check_bars_only_a_minority(void **state)
+{
+	(void)state;
+	begin_service();
+	tell(c, CN_DIFFERENCE_ODD);
+	assert_reason(c, DIFFERS);
+	tell(b, CN_DIFFERENCE_ODD);
+	assert_reason(b, NONE);
+	assert_reason(c, NONE);
+	tell(c, CN_DIFFERENCE_NONE);
+	assert_reason(b, DIFFERS);
+}
+
+/* A second process with the id of B, which stalls. */
+
+static void start_twin_beside_stalled_voter(void)
+{
+	b->hangs = true;
+	d->config.id = 2;
+	start(d);
+	cn_bed_serve(CN_SEC(3));
+	write_some(a, 5, 8);
+}
+
+static void expect_twin_to_end(void)
+{
+	assert_true(cn_bed_status(d).awaits_twin);
+	assert_reason(d, ELECTION);
+	b->hangs = false;
+	restart(c);
+	assert_reason(d, IN_USE);
+	cn_bed_stop(d);
+	cn_bed_serve(COMPARED);
+	assert_reason(b, NONE);
+}
+
+static void empty_twin_never_outranks_the_voter(void **state)
+{
+	(void)state;
+	begin_service();
+	start_twin_beside_stalled_voter();
+	expect_twin_to_end();
+}
+
+static void copied_twin_never_outranks_the_voter(void **state)
+{
+	(void)state;
+	begin_service();
+	cn_bed_stop(b);
+	cn_bed_restore(d, cn_bed_back_up(b));
+	restart(b);
+	start_twin_beside_stalled_voter();
+	expect_twin_to_end();
+}
+
+static void twin_goes_on_once_the_other_has_gone(void **state)
+{
+	(void)state;
+	begin_service();
+	start_twin_beside_stalled_voter();
+	cn_bed_stop(b);
+	cn_bed_serve(COMPARED);
+	assert_reason(d, NONE);
+}
+
+/* Slow snapshots. */
+
+static uint32_t make_snapshots_slow(cn_ns cost)
+{
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		r->snapshot_cost = cost;
+	}
+	return a->n_snapshots + b->n_snapshots + c->n_snapshots;
+}
+
+static void mirror_slowly(cn_ns cost)
+{
+	begin_service();
+	cn_bed_serve(COMPARED);
+	(void)make_snapshots_slow(cost);
+	connect_to(y, b, CONFIG(.read_only = true, .session_timeout_ms = 10000));
+	cn_service_client_mirror(of(y), NULL);
+	cn_bed_serve(CN_SEC(60));
+	assert_int_equal(of(y)->follower.mode, CN_FOLLOWER_ENTRIES);
+}
+
+static void mirror_waits_for_a_slow_snapshot(void **state)
+{
+	(void)state;
+	mirror_slowly(CN_MS(3500));
+	assert_int_equal(make_snapshots_slow(0), 1);
+}
+
+static void mirror_waits_longer_each_time(void **state)
+{
+	(void)state;
+	mirror_slowly(CN_SEC(12));
+	assert_in_range(make_snapshots_slow(0), 1, 3);
+}
+
+static void peer_waits_longer_each_time(void **state)
+{
+	(void)state;
+	begin_service();
+	take_snapshots();
+	(void)make_snapshots_slow(CN_SEC(15));
+	d->config.timeout_ms = 4000;
+	start(d);
+	cn_bed_serve(CN_SEC(120));
+	assert_reason(d, NOT_ADDED);
+}
+
+/* A follower that has every write. */
+
+static struct cn_log_point last_write;
+
+/** D gets its snapshot behind an election, and so has none of the entries since the last write. */
+static void fill_behind_an_election(void)
+{
+	begin_service();
+	take_snapshots();
+	write_some(a, 1, 8);
+	last_write = a->d->apply.point;
+	restart(d);
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_DONE);
+	assert_true(d->d->log.first > last_write.index + 1);
+	connect_to(y, d, CONFIG(.read_only = true));
+}
+
+static bool follows_at_d(uint64_t index, uint64_t chain)
+{
+	assert_int_equal(chain != 0 ? cn_service_client_follow_after(of(y), index, chain)
+				    : cn_service_client_follow(of(y), index + 1),
+		CS_OK);
+	cn_bed_serve(MOMENT);
+	return report(d).followers == 1;
+}
+
+static void follower_skips_entries_that_are_no_writes(void **state)
+{
+	(void)state;
+	fill_behind_an_election();
+	assert_true(follows_at_d(last_write.index, last_write.chain));
+	write_some(a, 2, 8);
+	cn_bed_serve(MOMENT);
+	assert_int_equal(y->n_writes, 2);
+	connect_to(y, d, CONFIG(.read_only = true));
+	cn_bed_serve(MOMENT);
+	assert_true(follows_at_d(last_write.index, 0));
+	assert_int_equal(y->n_writes, 2);
+}
+
+static void follower_skips_no_write_and_no_history(void **state)
+{
+	(void)state;
+	fill_behind_an_election();
+	assert_false(follows_at_d(last_write.index, last_write.chain + 1));
+	connect_to(y, d, CONFIG(.read_only = true));
+	assert_false(follows_at_d(last_write.index - 1, 0));
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {
+		PLAY(replay_fires_no_timer),
+		PLAY(timers_fire_if_no_comparison_comes),
+		PLAY(odd_replica_only_votes),
+		PLAY(nothing_is_blocked_without_a_majority),
+		PLAY(others_end_the_odd_replicas_sessions),
+		PLAY(failing_handshakes_turn_the_balancer_away),
+		DIRECT_PLAY(odd_sequencer_resigns),
+		DIRECT_PLAY(two_odd_replicas_take_no_turns),
+		PLAY(restart_of_the_peers_acquits_nobody),
+		PLAY(odd_replica_gives_no_snapshot),
+		PLAY(odd_replica_is_not_asked),
+		PLAY(backup_waits_for_the_comparison),
+		PLAY(odd_snapshot_is_replaced_at_the_start),
+		PLAY(sole_voter_takes_its_odd_snapshot),
+		PLAY(check_bars_only_a_minority),
+		PLAY(empty_twin_never_outranks_the_voter),
+		PLAY(copied_twin_never_outranks_the_voter),
+		PLAY(twin_goes_on_once_the_other_has_gone),
+		PLAY(mirror_waits_for_a_slow_snapshot),
+		PLAY(mirror_waits_longer_each_time),
+		PLAY(peer_waits_longer_each_time),
+		PLAY(follower_skips_entries_that_are_no_writes),
+		PLAY(follower_skips_no_write_and_no_history),
+	};
+
+	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;
+}

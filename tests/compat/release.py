@@ -27,12 +27,11 @@ import vsrun  # noqa: E402
 RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
             "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3",
             "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a",
-            "0.4.0": "0c802306a00c4f5e19a7233e953b765192b6515b"}
+            "0.4.0": "0c802306a00c4f5e19a7233e953b765192b6515b",
+            "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9"}
 NEWEST = list(RELEASES)[-1]
-# With the releases that only single parts of the long forms run.
-COMMITS = {**RELEASES, "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9"}
-# Only the long forms build this one, between two that the short forms run. These open its state.
-BUILT_ONLY_IF_FULL = "0.2.0"
+# Only the long forms build these, between two that the short forms run. Those open their state.
+BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0")
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 # These take a quarter of a build. Only --full runs them in releases before the newest.
@@ -129,7 +128,7 @@ def since(first):
 
 def is_built(args, version):
     """Whether this form of a script runs the programs of a release."""
-    return args.full or version != BUILT_ONLY_IF_FULL
+    return args.full or version not in BUILT_ONLY_IF_FULL
 
 
 def parts(args, newest=(), every=(), more=()):
@@ -174,7 +173,7 @@ def _install(build, destdir):
 
 
 def _build_release(version, home, options):
-    commit = COMMITS[version]
+    commit = RELEASES[version]
     if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit],
                                                  capture_output=True, check=False).returncode:
         raise vsrun.NotRun(f"release {version} (commit {commit[:7]}) is not in the git history of "

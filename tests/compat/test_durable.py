@@ -244,11 +244,12 @@ def main():
     forms = {"": {}, **({", own state": {"own": 1}} if args.full else {})}
     vsrun.parts(args, [(f"{version}: {part.__name__}{form}",
                         lambda a, v=version, p=part, o=options: p(release.beside(a, v), **o))
-                       for version in release.since("0.3.0") for form, options in forms.items()
+                       for version in release.since("0.3.0") if release.is_built(args, version)
+                       for form, options in forms.items()
                        for part in (node_by_node, all_at_once)
                        if part is node_by_node or version == release.NEWEST or args.full]
-                + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0"))),
-                   ("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
+                + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))] * args.full
+                + [("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
                    ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))]
                 + [(f"{version}: record", lambda a, v=version: record(release.beside(a, v)))
                    for version in release.since("0.3.0") if args.full])

@@ -15,9 +15,11 @@ import vsrun
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
+import manual_steps  # noqa: E402
 import pki  # noqa: E402
 from chain import FIRST_HOST, PATIENCE, Chain  # noqa: E402
 from checks import expect  # noqa: E402
+from finite_disks import ROOM_MIB, Disks  # noqa: E402
 
 # Prints the index of its request, once it has followed that.
 PROGRAM = """
@@ -193,14 +195,34 @@ def beside_certificates(args):
         expect("CS_ERR_SECURITY" in refused.stderr, str(refused))
 
 
+def filled_disks(args):
+    """The release lets its log take the snapshot's room. The manual's steps free the group."""
+    with Disks(args, kind=args.new.kind()) as group:
+        group.program = args.old.compile(
+            release.test_program(release.ROOT, "chain_service"),
+            ["libcoronet-node", "libcoronet", "libcorosync_common"], f"-I{release.ROOT}",
+            f"{release.ROOT}/apps/examples/console.c")
+        for node in group.nodes:
+            group.cluster.nodes[node].kind = args.old.kind()
+        group.start()
+        expect(not group.flood(5 * ROOM_MIB), "the release does not fill its disks")
+        group.kill(*group.nodes)
+        group.cluster.kill(*group.nodes)
+        for node in group.nodes:
+            group.cluster.nodes[node].kind = args.new.kind()
+        group.start()
+        manual_steps.follow(group, "Freeing disks that are full")
+        expect(group.flood(ROOM_MIB), "the freed group stands still")
+
+
 def main():
     args = release.arguments(__doc__)
+    common = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
+    parts = {"0.4.0": [kept_out, *common * args.full],
+             "0.5.0": [*common, *[filled_disks] * args.full]}
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version in release.since("0.4.0")
-                       for part in (upgrade, python, old_followers, old_replicas, kept_out,
-                                    *[beside_certificates] * args.full)
-                       if part is not kept_out or version == "0.4.0"])
+                       for version, own in parts.items() for part in own])
 
 
 if __name__ == "__main__":

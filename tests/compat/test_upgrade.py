@@ -275,9 +275,10 @@ def main():
         *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
-        ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
-        ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
-        *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
+        (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
+        *[("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
+          ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
+          ("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
         *[(f"0.5.0: {cls.name}, {name}",
            lambda a, c=cls, k=keys: long_messages(release.beside(a, "0.5.0"), c, *k))
           for cls in (netns.Coronet, netns.CoronetDpdk, netns.CoronetXdp)

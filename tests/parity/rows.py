@@ -76,7 +76,7 @@ def _stalls(path, row):
 
 def _play(args, row, daemon):
     shutil.rmtree(args.keep, ignore_errors=True)
-    old = range(1, row.nodes + 1) if daemon in release.COMMITS else row.not_upgraded
+    old = range(1, row.nodes + 1) if daemon in release.RELEASES else row.not_upgraded
     hosts = row.hosts(daemon, args.build, row.nodes, row.quorum, row.totem,
                       {node: release.beside(args, row.reference).old for node in old})
     try:
@@ -159,7 +159,7 @@ def run(args, table, at_once, programs=(), parts=()):
     named = list(parts)
     chosen = [row for row in table
               if (args.only in row.name if args.only else args.full or row.short)]
-    for version in {row.reference for row in chosen} & set(release.COMMITS):
+    for version in {row.reference for row in chosen} & set(release.RELEASES):
         release.beside(args, version)  # a build would disturb the plays
     for row in chosen:
         def start(row=row):

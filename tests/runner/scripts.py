@@ -20,6 +20,7 @@ OTHER_SUITE = {
     "sim/test_swarm.py": "swarm",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
+    "integration/replicas/test_replica_room.py": "large",
     "sim/test_new_seeds.py": "seeds",
     "integration/replicas/test_full_links.py": "perf",
     "integration/monitoring/test_serve_page.py": "browser",
@@ -51,7 +52,7 @@ OTHER_SCHEDULE = {
 LONGEST = (
     "interop/test_corosync_merge.py",
     "compat/test_upgrade.py",  # builds the oldest release and the newest
-    "compat/test_groups.py",  # builds 0.3.0
+    "compat/test_groups.py",  # builds 0.4.0
     "interop/test_corosync_ring.py",
     "parity/test_daemons.py",
     "integration/hostile/test_hostile_client.py",

@@ -265,7 +265,7 @@ SUITES = {suite.name: suite for suite in (
           ("disk", "dpdk", "python"), packages_full=("rdma",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
     Suite("seeds", "full", "every simulator on seeds that the date chooses"),
-    Suite("large", "full", "clusters of many nodes, simulated and real", CLUSTER),
+    Suite("large", "full", "clusters of many nodes, simulated and real; a large state", CLUSTER),
     Suite("bench", "full", "`coronet-bench suite` over ssh", (*CLUSTER, "bench")),
     Suite("arm64-syntax", "full", "the sources pass the front end of gcc for arm64", ("cross",),
           run_arm64_syntax),

@@ -74,7 +74,10 @@ struct coronet_replica_config {
 	 * members' messages overflow it, the transfer starts again. Durable: not used.
 	 */
 	size_t backlog;
-	/** A transfer that makes no progress for so long is given up [ms]; 0: 10,000. */
+	/**
+	 * A transfer that makes no progress for so long is given up [ms]; 0: 10,000. A durable
+	 * replica waits twice as long after each such failure, up to 16 times as long.
+	 */
 	uint32_t timeout_ms;
 	void *context; /**< the first argument of every callback */
 

@@ -48,7 +48,7 @@ void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
 	d->apply.voters = info->voters;
 	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
 	d->apply.last_chain =
-		cn_durable_snapshot_differs(info) ? 0 : info->protocol[CN_SNAPSHOT_LAST_CHAIN];
+		cn_snapshot_differs(info) ? 0 : info->protocol[CN_SNAPSHOT_LAST_CHAIN];
 	d->snapshot.base_len = d->apply.applied_len;
 	d->snapshot.delivered = d->service.sessions.state.delivered;
 	cn_sessions_adopt_version(&d->service.sessions, info);
@@ -305,7 +305,7 @@ static void renew(struct cn_durable *d)
 	const struct cn_snapshot_info *s = &d->log.snapshot;
 	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
 	/* A sole voter has nobody to ask, and is the majority now. */
-	bool differs = cn_durable_snapshot_differs(s) && !cn_durable_is_sole_voter(d);
+	bool differs = cn_snapshot_differs(s) && !cn_durable_is_sole_voter(d);
 	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s) && !differs;
 
 	/* No peer's snapshot has come, and the program's refusal may have passed. */

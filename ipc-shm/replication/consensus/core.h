@@ -20,10 +20,6 @@
 
 /** The field of cn_snapshot_info.protocol with the index of the snapshot's last write. */
 #define CN_SNAPSHOT_LAST_WRITE 0
-/** The field with the chain of the last write that apply() has got; 0 before release 0.6.0. */
-#define CN_SNAPSHOT_LAST_CHAIN 3
-/** In that field: the state was known to differ. Such a snapshot is never sent. */
-#define CN_SNAPSHOT_DIFFERS UINT64_MAX
 
 struct cn_durable {
 	struct coronet_replica_config config;
@@ -145,11 +141,6 @@ static inline uint64_t cn_durable_applied_log_len(const struct cn_durable *d)
 {
 	return d->apply.applied_len - d->snapshot.base_len +
 	       (d->host.limits.counts_padding ? d->log.padding : 0);
-}
-
-static inline bool cn_durable_snapshot_differs(const struct cn_snapshot_info *info)
-{
-	return info->protocol[CN_SNAPSHOT_LAST_CHAIN] == CN_SNAPSHOT_DIFFERS;
 }
 
 static inline bool cn_durable_is_group(const uint64_t group[2])

@@ -201,7 +201,7 @@ static bool is_mislabelled(const struct cn_durable *d)
 {
 	const bool differs = !cn_durable_is_fit(d, CN_DUTY_SERVE);
 
-	if (cn_durable_snapshot_differs(&d->log.snapshot)) {
+	if (cn_snapshot_differs(&d->log.snapshot)) {
 		return !differs;
 	}
 	return differs && (d->config.own_state || d->log.snapshot.point.index > d->spans.from) &&

@@ -49,6 +49,10 @@ struct cn_store_state {
 #define CN_SNAPSHOT_VERSION 2
 /** In that field: a recovery has done without the snapshot that named the version. */
 #define CN_SNAPSHOT_VERSION_LOST UINT64_MAX
+/** The field with the chain of the last write that a service's apply() has got; 0: not known. */
+#define CN_SNAPSHOT_LAST_CHAIN 3
+/** In that field: the state was known to differ from the majority's. It is never sent. */
+#define CN_SNAPSHOT_DIFFERS UINT64_MAX
 
 /** What a snapshot is of. */
 struct cn_snapshot_info {
@@ -57,6 +61,11 @@ struct cn_snapshot_info {
 	uint64_t flags;            /**< CN_SNAPSHOT_* */
 	uint64_t protocol[4];      /**< kept for the protocol; the store ignores it */
 };
+
+static inline bool cn_snapshot_differs(const struct cn_snapshot_info *info)
+{
+	return info->protocol[CN_SNAPSHOT_LAST_CHAIN] == CN_SNAPSHOT_DIFFERS;
+}
 
 /** Where an epoch begins in the log. */
 struct cn_epoch_start {

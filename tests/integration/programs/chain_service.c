@@ -8,8 +8,9 @@
  * trace, listen, key, read_key, cert, private_key, ca, access, who (a file for the identities of
  * writes), apply_us (for each request) and reply_len (of its reply, at least).
  * Each version from min_version to max_version hashes in its own way; `rules` changes that without
- * a version. A query with data takes so many milliseconds. With `replay` it only replays the
- * directory, and prints the state.
+ * a version, and `timer_ms` the delay of all timers. `ballast` adds so many MiB to a snapshot, and
+ * snapshot_begin() takes `snapshot_ms`. A query with data takes so many milliseconds. With `replay`
+ * it only replays the directory, and prints the state.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -25,7 +26,7 @@
 static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
-static uint64_t stored, apply_us, reply_len, rules;
+static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -72,8 +73,10 @@ static void apply(void *context, const struct coronet_write *write)
 	}
 	state.previous = write->session;
 	if (write->request % 8 == 0) {
-		require(coronet_replica_wake_at(group, write->time_ns + CN_MS(write->index % 200),
-				write->index) == CS_OK,
+		const cn_ns delay = CN_MS(timer_ms != 0 ? timer_ms : write->index % 200);
+
+		require(coronet_replica_wake_at(group, write->time_ns + delay, write->index) ==
+				CS_OK,
 			"a timer is refused");
 		state.n_timers++;
 	}
@@ -99,6 +102,8 @@ static long query(void *context, const void *data, size_t len, void *answer)
 static bool snapshot_begin(void *context)
 {
 	(void)context;
+	TRACE("snapshot", state.index);
+	(void)poll(NULL, 0, (int)number_of("snapshot_ms"));
 	frozen = state;
 	n_read = 0;
 	return true;
@@ -108,7 +113,7 @@ static long snapshot_read(void *context, void *buf)
 {
 	(void)context;
 	memcpy(memset(buf, 0, CORONET_CHUNK_MAX), &frozen, sizeof frozen);
-	return n_read++ < CHUNKS ? CORONET_CHUNK_MAX : 0;
+	return n_read++ < n_chunks ? CORONET_CHUNK_MAX : 0;
 }
 
 static void snapshot_end(void *context)
@@ -215,6 +220,8 @@ int main(int argc, char **argv)
 	apply_us = number_of("apply_us");
 	reply_len = number_of("reply_len");
 	rules = number_of("rules");
+	timer_ms = number_of("timer_ms");
+	n_chunks = CHUNKS + (number_of("ballast") << 20) / CORONET_CHUNK_MAX;
 	config.min_version = (uint32_t)number_of("min_version");
 	config.max_version = (uint32_t)number_of("max_version");
 	config.directory = text("dir");

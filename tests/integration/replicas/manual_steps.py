@@ -31,6 +31,9 @@ def finish(process, status=0, says=""):
 def follow(g, heading):
     """Runs the commands in a section of the manual, with ledger.c as its service."""
     section = MANUAL.read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    # A block for nodeN runs on each node in turn.
+    section = re.sub(r"(?m)(^    nodeN# .*\n)+", lambda block: "".join(
+        block[0].replace("nodeN#", f"node{node}#") for node in g.nodes), section)
     steps = re.findall(r"(?m)^    node(\d)# (.*)$", section)
     expect(steps, f"no commands under {heading}")
     for name, command in steps:
@@ -41,7 +44,8 @@ def follow(g, heading):
             g.kill(node)
         else:
             command = command.replace("/var/lib/orders", g.directory(node))
+            command = command.replace("/spare/", g.cluster.nodes[node].dir + "/")
             command = command.replace("/backup/", g.cluster.dir + "/").replace("orders", "ledger")
             # An operator who meets the timeout on a loaded machine runs the command again.
-            command = re.sub(r"replica (add|remove)", r"\g<0> --timeout 60", command)
+            command = re.sub(r"replica (add|remove|snapshot)", r"\g<0> --timeout 60", command)
             finish(begin(g, node, *shlex.split(command)))

@@ -216,15 +216,30 @@ def refused(g, node, error, words, **options):
     expect(error in said and words in said, f"it says {said!r}")
 
 
+def twin_of_a_stalled_replica(g, directory):
+    """The second process gets a later log than replica 2 has, before one election hears both."""
+    stalled_at = int(g.running[2].status()["logged"])
+    g.freeze(2)
+    twin = g.launch(1, dir=directory, id=2)
+    g.working(1, 3, writes=200)
+    twin.wait("caught up", lambda status: int(status["index"]) > stalled_at + 100)
+    g.working(1, 3)
+    g.kill(3)
+    g.freeze(2, on=False)
+    g.start(3)
+    vsrun.wait_for(lambda: twin.process.poll() is not None
+                   or g.running[2].process.poll() is not None, 60, "both processes go on")
+    expect_safe(g.running[2].process.poll() is None, "the second process has replaced the voter")
+    twin.kill()
+    g.whole()
+
+
 def intruders(g):
     """The same directory, the same id, another group's directory, and an id that does not vote."""
     spare = os.path.join(g.disk(1), "spare")
     refused(g, 1, "CS_ERR_BUSY", g.directory(1))
-    # Beside a majority without replica 2, its twin could catch up while it stalls, and outrank it.
-    g.kill(3)
     refused(g, 1, "CS_ERR_EXIST", "replica 2", dir=spare + "1", id=2)
-    g.start(3)
-    g.whole()
+    twin_of_a_stalled_replica(g, spare + "4")
     for directory, status, words in ((spare + "2", 0, "begins the group ledger"),
                                      (spare + "2", 2, "holds a replica"),
                                      (g.directory(1), 2, "in use"), ("/no/parent", 2, "No such")):

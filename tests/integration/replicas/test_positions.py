@@ -72,5 +72,19 @@ def promoted_backup(g):
            "an index passes for a position")
 
 
+def election_before_the_backup(g):
+    """The backup's log begins behind an entry that the follower lacks, but that is no write."""
+    backup = str(g.dir / "later backup")
+    last = write(g, 2)[-1]
+    g.restart()
+    Command(g, "mirror", backup, "--once", "--timeout", PATIENCE).ends(0)
+    g.kill(1)
+    shutil.rmtree(g.directory(1))
+    shutil.move(backup, g.directory(1))
+    g.admin(1, "recover", "--yes", "--id=1", g.directory(1))
+    g.restart()
+    expect_all(g, last, write(g, 2)[0])
+
+
 if __name__ == "__main__":
-    lone_service.main(__doc__, promoted_backup)
+    lone_service.main(__doc__, promoted_backup, election_before_the_backup)

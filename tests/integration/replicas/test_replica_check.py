@@ -80,7 +80,8 @@ def repair(args):
         g.cluster.wait_log(3, "on node 3 .* The state differed from the majority's")
         g.kill(3)
         g.start(3)
-        g.whole()
+        g.waits(3, ledger.DIFFERS)
+        g.working(1, 2)
         shown(args, g, 1)
         follow(g, "Repairing a replica that differs")
         shown(args, g, 0)
@@ -150,8 +151,8 @@ def sparse_volume(disk, args):
     disk.kill_servers(2)
     shutil.rmtree(disk.dir(2))
     disk.start(2)
-    Client(disk.socket(2)).expect(700 * MIB, b"x" * 4096)
     compare(0, "are equal")
+    Client(disk.socket(2)).expect(700 * MIB, b"x" * 4096)
 
 
 if __name__ == "__main__":

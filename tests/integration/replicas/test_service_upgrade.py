@@ -120,16 +120,16 @@ def check_followers(g, dump):
 
 
 def check_backup(g, backup):
-    """Its snapshot has version 1, and its log both."""
+    """The mirror had a snapshot of version 1. The program without those rules must restore it."""
     Command(g, "mirror", backup, "--once", TIMEOUT).ends(0, "up to index")
-    index = replay(g, backup, "min_version=1", "max_version=2")
+    index = replay(g, backup, "min_version=2", "max_version=2")
     expect_safe(index >= next(w.index for w in g.model().log if w.version == 2),
                 "the backup is short")
     done = g.cluster.run(FIRST_HOST, [g.program, "-", "-", "0", "replay=1", f"dir={backup}",
                                       "trace=/dev/null", "min_version=1", "max_version=1"],
                          check=False)
     expect("has version 2, and this program implements 1 to 1" in done.stderr, str(done))
-    lines = g.admin(1, "dump", str(backup))
+    lines = g.admin(1, "dump", g.directory(2))
     expect('"kind": "upgrade", "version": 2, "previous": 1' in lines and '"version": 1,' in lines,
            lines[-2000:])
 
@@ -142,14 +142,14 @@ def with_versions(args, **settings):
         dump = Command(g, "dump", "--follow", TIMEOUT)
         mirror = Command(g, "mirror", g.dir / "backup", TIMEOUT).says("follows it")
         roll_out(g, args.full)
+        mirror.kill()
         raise_version(g)
         drop_old_rules(g)
-        mirror.kill()
         check_followers(g, dump)
-        check_backup(g, g.dir / "backup")
         verdict = g.verdict()
         # The log of a stopped replica still begins with version 1.
         g.kill(2)
+        check_backup(g, g.dir / "backup")
         replay(g, g.directory(2), "min_version=2", "max_version=2")
         return verdict
 

@@ -37,7 +37,7 @@ static bool lacks_fit_donor(void)
 			continue;
 		}
 		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) ||
-			   cn_durable_snapshot_differs(&s->d->log.snapshot);
+			   cn_snapshot_differs(&s->d->log.snapshot);
 		if (s->d->receiver.wanted) {
 			wanted = CN_MAX(wanted, s->d->receiver.pull.min_index);
 		} else if (cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {

@@ -265,7 +265,7 @@ static void sole_voter_takes_its_odd_snapshot(void **state)
 	cn_bed_recover(c, UINT32_MAX);
 	restart(c);
 	assert_reason(c, NONE);
-	assert_false(cn_durable_snapshot_differs(&c->d->log.snapshot));
+	assert_false(cn_snapshot_differs(&c->d->log.snapshot));
 }
 
 /* Checks. */

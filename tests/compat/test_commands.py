@@ -105,6 +105,17 @@ coronet replica dump 127.0.0.1:7100 --follow --cleartext --timeout 1
 coronet replica recover --yes --id 2 --own-state {dir}/absent
 coronet-bench suite --help
 """.strip().splitlines()
+SINCE_0_5_0 = """
+coronet replica upgrade --timeout 1 book 2
+coronet replica snapshot --timeout 1 book
+coronet replica retire book
+coronet replica convert {dir}/replica
+coronet replica sessions --json --timeout 1 book
+coronet replica end-session --timeout 1 book 7
+coronet replica dump --after 1-0000000000000000 {dir}/replica
+coronet replica mirror --once --assume-synced --group book --timeout 1 --cleartext :1 {dir}/mirror
+coronet replica dump :1 --follow --cert {dir}/absent --private-key {dir}/absent --ca {dir}/absent
+""".strip().splitlines()
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -123,7 +134,7 @@ def usage_is_covered(old, lines):
         offered[f"coronet {name}"] = surface.usage_words(usage) | {name}
     for command, words in offered.items():
         used = {word for line in lines if f"{line} ".startswith(f"{command} ")
-                for word in re.split("[ =]", line)}
+                for word in (*re.split("[ =]", line), *re.split("[ =-]", line))}
         if words - used:
             raise vsrun.Failed(f"COMMANDS does not try {command} with {sorted(words - used)}")
 
@@ -156,6 +167,7 @@ def commands(args):
     lines = COMMANDS + (SINCE_0_2_0 if args.old.name != "0.1.0" else [])
     lines += SINCE_0_3_0 if args.old.name in release.since("0.3.0") else []
     lines += SINCE_0_4_0 if args.old.name in release.since("0.4.0") else []
+    lines += SINCE_0_5_0 if args.old.name in release.since("0.5.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

@@ -383,7 +383,7 @@ MUTANTS = {
     "fitness_any_donor": "odd_replica_is_not_asked",
     "fitness_odd_leads": "odd_sequencer_resigns",
     "fitness_odd_keeps_sessions": "others_end_the_odd_replicas_sessions",
-    "fitness_uncompared_fires": "V4",
+    "fitness_uncompared_fires": "replay_fires_no_timer",
     "fitness_uncompared_backs_up": "backup_waits_for_the_comparison",
     "fitness_snapshot_acquits": "odd_snapshot_is_replaced_at_the_start",
     "fitness_check_bars_majority": "check_bars_only_a_minority",
@@ -394,8 +394,8 @@ MUTANTS = {
     "follower_skips_any_history": "follower_skips_no_write_and_no_history",
     "retention_misses_new_voter": "a_new_voter_counts_at_the_next_trim",
     "room_log_takes_all": "W7",
-    "room_snapshot_late": "W6",
-    "room_spares_stay": "W6",
+    "room_snapshot_late": "a_small_disk_gets_its_snapshot_early",
+    "room_spares_stay": "spare_segments_give_way_to_a_snapshot",
     "service_unfenced": "late_request_is_fenced",
     "service_revives_session": "expired_session_gets_an_error",
     "access_never_revokes": "V8",
@@ -553,7 +553,7 @@ def judge(sound, path, name, first_seeds):
         plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
                  "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
                  "identities": UPGRADE, "spans": UPGRADE, "access": ACCESS, "fitness": FITNESS,
-                 "snapshot": FITNESS, "follower": FITNESS}
+                 "snapshot": FITNESS, "follower": FITNESS, "room": RETENTION}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Directed plays of the log for absent voters. With the arguments MUTANT PLAY it runs one. */
+/*
+ * Directed plays of the log for absent voters, and of the room that it leaves for a snapshot. With
+ * the arguments MUTANT PLAY it runs one.
+ */
 #include "ipc-shm/replication/consensus/parts.h"
 #include "tests/unit/durable/steps.h"
 
@@ -88,6 +91,48 @@ static void a_new_voter_counts_at_the_next_trim(void **state)
 	assert_int_equal(a->d->retention.n, 3);
 }
 
+#define STATE_LEN 400000u
+
+static void begin_with_large_state(void)
+{
+	begin(3);
+	a->chunk_len = 1000;
+	a->n_copies = STATE_LEN / a->chunk_len;
+	write_some(a, 20, 7000);
+	assert_true(a->d->log.snapshot_len > STATE_LEN);
+}
+
+/** The disk holds two snapshots, but not beside a log that is as long as one. */
+static void a_small_disk_gets_its_snapshot_early(void **state)
+{
+	(void)state;
+	begin_with_large_state();
+	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN - STATE_LEN / 8);
+	cn_bed_run(CN_SEC(2));
+	write_some(a, 300, 7000);
+	assert_int_equal(a->n_done, 330);
+	assert_int_equal(a->n_snapshots, cn_bed_status(a).counters.snapshots_taken);
+}
+
+static void spare_segments_give_way_to_a_snapshot(void **state)
+{
+	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
+	uint32_t n_snapshots;
+
+	(void)state;
+	begin_with_large_state();
+	for (n_snapshots = a->n_snapshots; a->n_snapshots == n_snapshots;) {
+		write_some(a, 1, 7000);
+	}
+	write_some(a, 1, 8);
+	cn_simfs_set_capacity(a->fs, cn_simfs_used(a->fs) + 3 * STATE_LEN / 4);
+	cn_bed_inject(buf, cn_durable_request_encode(
+				   &(struct cn_durable_request){CN_DURABLE_SNAPSHOT, 0, 1}, buf));
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(bed.upgrade_replies[0].outcome, CN_UPGRADE_DONE);
+	assert_int_equal(a->n_snapshots, n_snapshots + 2);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -97,6 +142,8 @@ int main(int argc, char **argv)
 		TEST(a_full_disk_ends_the_wait_for_a_voter),
 		TEST(a_received_snapshot_outdates_positions),
 		TEST(a_new_voter_counts_at_the_next_trim),
+		TEST(a_small_disk_gets_its_snapshot_early),
+		TEST(spare_segments_give_way_to_a_snapshot),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

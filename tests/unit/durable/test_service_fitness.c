@@ -391,6 +391,7 @@ static void peer_waits_longer_each_time(void **state)
 	begin_service();
 	take_snapshots();
 	(void)make_snapshots_slow(CN_SEC(15));
+	a->n_copies = b->n_copies = c->n_copies = 100; /* more than a first request allows */
 	d->config.timeout_ms = 4000;
 	start(d);
 	cn_bed_serve(CN_SEC(120));

@@ -103,7 +103,7 @@ def refused_for_good(g):
 def host_settings(g):
     for tls, algorithms, words in (
             ("MaxProtocol = TLSv1.2", "", ("CS_ERR_SECURITY", "no protocols available")),
-            ("CipherString = DEFAULT@SECLEVEL=4", "", ("CS_ERR_SECURITY", "SECLEVEL")),
+            ("CipherString = DEFAULT@SECLEVEL=5", "", ("CS_ERR_SECURITY", "SECLEVEL")),
             ("MinProtocol = TLSv1.2", "default_properties = fips=yes",
              ("CS_ERR_ACCESS", "SHA-256"))):
         env = {"OPENSSL_CONF": str(g.secret("openssl.cnf", OPENSSL_CONF.format(tls, algorithms)))}

@@ -24,7 +24,7 @@ void cn_client_connection_close(struct coronet_client *c)
 	cn_tls_close(&c->tls);
 }
 
-static void open_socket(struct coronet_client *c, unsigned key)
+static void open_socket(struct coronet_client *c, struct cn_tls_offer offer)
 {
 	const struct sockaddr *to = &c->target.to.any;
 
@@ -34,8 +34,7 @@ static void open_socket(struct coronet_client *c, unsigned key)
 		return;
 	}
 	cn_tls_open(&c->tls, socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
-		&c->keys, c->addresses.hosts[c->target.host].address.host);
-	c->tls.key = key;
+		&c->keys, c->addresses.hosts[c->target.host].address.host, offer);
 	if (c->tls.error == CS_OK && connect(c->tls.fd, to, sizeof c->target.to) != 0 &&
 		errno != EINPROGRESS) {
 		c->tls.error = CS_ERR_TRY_AGAIN;
@@ -95,7 +94,7 @@ static void begin_attempt(struct coronet_client *c, cn_ns now)
 	if (c->attempt > 1) {
 		read_keys_again(c);
 	}
-	open_socket(c, 0);
+	open_socket(c, (struct cn_tls_offer){0});
 }
 
 static void end_attempt(struct coronet_client *c, cn_ns now)
@@ -107,12 +106,12 @@ static void end_attempt(struct coronet_client *c, cn_ns now)
 	}
 }
 
-/** A handshake consumes no output, so the protocol sees one attempt for both keys of a file. */
-static bool try_next_key(struct coronet_client *c)
+/** A handshake consumes no output, so the protocol sees one attempt for all keys and hashes. */
+static bool try_next_offer(struct coronet_client *c)
 {
-	const unsigned next = c->tls.key + 1;
+	struct cn_tls_offer next;
 
-	if (c->tls.error != CS_ERR_SECURITY || next >= c->keys.full.n) {
+	if (!cn_tls_next_offer(&c->tls, &next)) {
 		return false;
 	}
 	cn_client_connection_close(c);
@@ -136,7 +135,7 @@ static void explain_handshake(struct coronet_client *c)
 	} else if (cn_tls_is_allowed(c->cause, sizeof c->cause)) {
 		(void)snprintf(c->cause, sizeof c->cause,
 			"the TLS handshake has failed (%s): the replica %s, or its OpenSSL forbids "
-			"the handshake",
+			"the handshake or this host's Ciphersuites or Groups",
 			t->reason != NULL ? t->reason : "no reason",
 			is_certified ? "takes no certificates"
 				     : "has another key, only certificates, or `cleartext`");
@@ -224,7 +223,7 @@ static size_t receive(
 	}
 	if (was_up && !cn_service_client_is_up(p)) {
 		note_refusal(c);
-	} else if (was_up && c->tls.error != CS_OK && !try_next_key(c)) {
+	} else if (was_up && c->tls.error != CS_OK && !try_next_offer(c)) {
 		cn_service_client_lose(p, now, c->tls.error, cause_of_loss(c));
 		if (c->tls.error == CS_ERR_SECURITY) {
 			note_refusal(c);

@@ -49,6 +49,10 @@ static void explain_handshake(const struct cn_tls *t, char *ret, size_t cap)
 	if (t->peer.verify_error != 0) {
 		(void)snprintf(ret, cap, "its certificate %s",
 			cn_tls_peer_fault(&t->peer, true, fault, sizeof fault));
+	} else if (t->shares_no_algorithm) {
+		(void)snprintf(ret, cap,
+			"it has offered no cipher suite or no group that this host allows (%s)",
+			t->reason);
 	} else if (t->has_offered_key) {
 		(void)snprintf(ret, cap, "its shared key is %s",
 			t->keys->full.n != 0

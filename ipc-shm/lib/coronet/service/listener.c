@@ -203,7 +203,7 @@ static void accept_one(struct cn_service_listener *l, unsigned i)
 		return;
 	}
 	cn_list_init(&c->ready);
-	cn_tls_open(&c->tls, socket.fd, &l->keys.keys, NULL);
+	cn_tls_open(&c->tls, socket.fd, &l->keys.keys, NULL, (struct cn_tls_offer){0});
 	cn_listen_client_address((struct sockaddr *)&from, from_len, c->base.address);
 	cn_server_accept(&l->server, &c->base);
 	if (c->tls.error != CS_OK || !watch(c, EPOLL_CTL_ADD, READABLE | EPOLLONESHOT)) {

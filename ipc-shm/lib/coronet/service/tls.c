@@ -4,6 +4,7 @@
 
 #include "ipc-shm/lib/coronet/service/address.h"
 #include "ipc-shm/lib/coronet/service/fork_guard.h"
+#include "ipc-shm/lib/coronet/service/tls_policy.h"
 #include "rings/base/descriptor.h"
 
 #include <errno.h>
@@ -109,35 +110,51 @@ static long bio_control(BIO *bio, int command, long number, void *pointer)
 
 /* Keys. */
 
-static unsigned offer_key(SSL *ssl, const char *hint, char *identity, unsigned identity_cap,
-	unsigned char *secret, unsigned cap)
+/** @return a key as OpenSSL takes it, for the hash of this suite; or NULL */
+static SSL_SESSION *new_session(const struct cn_service_key *key, const SSL_CIPHER *suite)
 {
-	const struct cn_tls *t = SSL_get_app_data(ssl);
-	const struct cn_service_key *key = &t->keys->full.at[t->key < t->keys->full.n ? t->key : 0];
+	SSL_SESSION *session = suite != NULL ? SSL_SESSION_new() : NULL;
 
-	(void)hint;
-	if (identity_cap < sizeof key->identity || cap < sizeof key->secret) {
-		return 0;
+	if (session == NULL ||
+		!SSL_SESSION_set1_master_key(session, key->secret, sizeof key->secret) ||
+		!SSL_SESSION_set_cipher(session, suite) ||
+		!SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION)) {
+		SSL_SESSION_free(session);
+		return NULL;
 	}
-	memcpy(identity, key->identity, sizeof key->identity);
-	memcpy(secret, key->secret, sizeof key->secret);
-	return sizeof key->secret;
+	return session;
 }
 
-static unsigned find_key(SSL *ssl, const char *identity, unsigned char *secret, unsigned cap)
+static int offer_key(SSL *ssl, const EVP_MD *hash, const unsigned char **ret_identity,
+	size_t *ret_len, SSL_SESSION **ret)
+{
+	const struct cn_tls *t = SSL_get_app_data(ssl);
+	const struct cn_service_keys *keys = &t->keys->full;
+	const struct cn_service_key *key = &keys->at[t->offer.key < keys->n ? t->offer.key : 0];
+
+	(void)hash; /* all suites of an offer have the same, and those of TLS 1.3 come first */
+	*ret = new_session(key, sk_SSL_CIPHER_value(SSL_get_ciphers(ssl), 0));
+	*ret_identity = (const unsigned char *)key->identity;
+	*ret_len = strlen(key->identity);
+	return *ret != NULL;
+}
+
+static int find_key(SSL *ssl, const unsigned char *offered, size_t len, SSL_SESSION **ret)
 {
 	struct cn_tls *t = SSL_get_app_data(ssl);
-	const struct cn_service_key *key = cn_service_keys_find(&t->keys->read_only, identity);
+	const struct cn_service_key *key;
+	char identity[sizeof key->identity] = "";
 
+	if (len < sizeof identity) {
+		memcpy(identity, offered, len);
+	}
+	key = cn_service_keys_find(&t->keys->read_only, identity);
 	t->has_offered_key = true;
 	/* A client may offer several identities, and has to prove only one. */
 	t->is_read_only |= key != NULL;
 	key = key != NULL ? key : cn_service_keys_find(&t->keys->full, identity);
-	if (key == NULL || cap < sizeof key->secret) {
-		return 0;
-	}
-	memcpy(secret, key->secret, sizeof key->secret);
-	return sizeof key->secret;
+	*ret = key != NULL ? new_session(key, SSL_get_pending_cipher(ssl)) : NULL;
+	return key == NULL || *ret != NULL;
 }
 
 static int verify_peer(X509_STORE_CTX *chain, void *env)
@@ -156,15 +173,11 @@ static SSL_CTX *new_context(void)
 	SSL_CTX *c = SSL_CTX_new(TLS_method());
 
 	if (c == NULL || !SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION) ||
-		!SSL_CTX_set_num_tickets(c, 0) ||
-		!SSL_CTX_set_ciphersuites(c, "TLS_AES_128_GCM_SHA256") ||
-		/* A stranger must not choose a key exchange that takes milliseconds. */
-		(!SSL_CTX_set1_groups_list(c, (char[]){"X25519:P-256"}) &&
-			!SSL_CTX_set1_groups_list(c, (char[]){"P-256"}))) {
+		!SSL_CTX_set_num_tickets(c, 0) || !cn_tls_policy_apply(c)) {
 		SSL_CTX_free(c);
 		return NULL;
 	}
-	SSL_CTX_set_psk_server_callback(c, find_key);
+	SSL_CTX_set_psk_find_session_callback(c, find_key);
 	(void)SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
 	(void)SSL_CTX_set_read_ahead(c, 1);
 	(void)SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE |
@@ -201,7 +214,7 @@ static void make_context(void)
 		context = new_context();
 	}
 	if (context != NULL) {
-		SSL_CTX_set_psk_client_callback(context, offer_key);
+		SSL_CTX_set_psk_use_session_callback(context, offer_key);
 	} else {
 		context_reason = take_reason();
 	}
@@ -215,7 +228,9 @@ static SSL *new_side(struct cn_tls *t, bool is_server)
 
 	(void)pthread_once(&once, make_context);
 	ssl = context != NULL ? SSL_new(certified != NULL ? certified : context) : NULL;
-	if (ssl == NULL || !SSL_set_app_data(ssl, t)) {
+	if (ssl == NULL || !SSL_set_app_data(ssl, t) ||
+		(!is_server && t->keys->full.n != 0 &&
+			!cn_tls_policy_choose_hash(ssl, t->offer.is_fallback, &t->has_fallback))) {
 		SSL_free(ssl);
 		return NULL;
 	}
@@ -246,12 +261,13 @@ static void leave(const struct cn_tls *t)
 	}
 }
 
-void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host)
+void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host,
+	struct cn_tls_offer offer)
 {
 	const bool is_certified = keys->certificates.context != NULL;
 	BIO *bio;
 
-	*t = (struct cn_tls){.fd = fd, .keys = keys, .error = CS_OK};
+	*t = (struct cn_tls){.fd = fd, .keys = keys, .offer = offer, .error = CS_OK};
 	if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)) != 0) {
 		fail(t, CS_ERR_TRY_AGAIN, errno);
 	}
@@ -278,6 +294,23 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const
 	cn_fork_guard_leave(CN_GUARD_OPENSSL);
 }
 
+bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret)
+{
+	if (t->error != CS_ERR_SECURITY) {
+		return false;
+	}
+	if (t->offer.key + 1 < t->keys->full.n) {
+		*ret = (struct cn_tls_offer){t->offer.key + 1, t->offer.is_fallback};
+		return true;
+	}
+	/* That is the alert of a server that shares no suite. */
+	if (t->has_fallback && t->alert == SSL_AD_HANDSHAKE_FAILURE) {
+		*ret = (struct cn_tls_offer){.is_fallback = true};
+		return true;
+	}
+	return false;
+}
+
 /** @param rc of a call of OpenSSL, which this passes on */
 static int checked(struct cn_tls *t, int rc, cs_error_t error)
 {
@@ -286,9 +319,13 @@ static int checked(struct cn_tls *t, int rc, cs_error_t error)
 	if (rc <= 0 && outcome == SSL_ERROR_ZERO_RETURN) {
 		fail(t, CS_ERR_TRY_AGAIN, 0);
 	} else if (rc <= 0 && outcome != SSL_ERROR_WANT_READ && outcome != SSL_ERROR_WANT_WRITE) {
-		const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+		const unsigned long first = ERR_peek_error();
+		const int code = ERR_GET_LIB(first) == ERR_LIB_SSL ? ERR_GET_REASON(first) : 0;
 
-		t->alert = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL && alert > 0 ? alert : 0;
+		t->alert = CN_MAX(code - SSL_AD_REASON_OFFSET, 0);
+		t->shares_no_algorithm = code == SSL_R_NO_SHARED_CIPHER ||
+					 code == SSL_R_NO_SHARED_GROUPS ||
+					 code == SSL_R_NO_SUITABLE_KEY_SHARE;
 		/* In TLS 1.3 a client's handshake is complete before its certificate is checked. */
 		fail(t,
 			t->alert != 0 && t->peer.has_certificate && !t->has_data ? CS_ERR_SECURITY
@@ -445,10 +482,9 @@ bool cn_tls_is_allowed(char *why, size_t why_len)
 	cn_fork_guard_leave(CN_GUARD_OPENSSL);
 	if (reason != NULL) {
 		(void)snprintf(why, why_len,
-			"this host's OpenSSL refuses TLS 1.3 with a pre-shared key and AES-128-GCM "
-			"(%s); check MaxProtocol, SECLEVEL and the providers in its openssl.cnf, "
-			"or "
-			"in OPENSSL_CONF",
+			"this host's OpenSSL refuses the protocol's TLS 1.3 (%s); check "
+			"MaxProtocol, "
+			"Ciphersuites, Groups and SECLEVEL in its openssl.cnf",
 			reason);
 	}
 	return reason == NULL;

@@ -24,13 +24,20 @@ struct cn_tls_keys {
 	struct cn_certificates certificates;
 };
 
+/** What a client with pre-shared keys offers in one handshake. All zero: its first choice. */
+struct cn_tls_offer {
+	unsigned key;
+	bool is_fallback; /**< as for cn_tls_policy_choose_hash() */
+};
+
 /** It must stay in place while it is open. */
 struct cn_tls {
 	int fd; /**< -1: closed */
 	struct ssl_st *ssl;
 	const struct cn_tls_keys *keys;
-	unsigned key; /**< the one that a client offers; its owner may set it after the open */
-	pid_t pid;    /**< of the owner; a child of fork() must not end the stream */
+	struct cn_tls_offer offer;
+	bool has_fallback;  /**< the host allows another hash than that of `offer` */
+	pid_t pid;          /**< of the owner; a child of fork() must not end the stream */
 	uint32_t n_records; /**< sent under the present traffic key */
 	bool has_shut_down;
 	bool is_secure;       /**< the handshake is complete */
@@ -43,19 +50,25 @@ struct cn_tls {
 	size_t budget;  /**< that the present call may still take from the socket [bytes] */
 	/** CS_OK; CS_ERR_SECURITY: the handshake was refused; CS_ERR_TRY_AGAIN: any other end. */
 	cs_error_t error;
-	int cause;          /**< the errno of that end, or 0 */
-	const char *reason; /**< OpenSSL's words for that end, or NULL */
-	int alert;          /**< by which the peer has ended it, or 0 */
+	int cause;                /**< the errno of that end, or 0 */
+	const char *reason;       /**< OpenSSL's words for that end, or NULL */
+	bool shares_no_algorithm; /**< that end is for want of a common suite or group */
+	int alert;                /**< by which the peer has ended it, or 0 */
 	struct cn_tls_peer peer;
 };
 
 /**
  * Takes over a socket, which may still be connecting; -1 stands for errno.
  *
- * @param host that a client has dialled; NULL for a server
+ * @param host  that a client has dialled; NULL for a server
+ * @param offer of a client with keys
  * @role owner
  */
-void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host);
+void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host,
+	struct cn_tls_offer offer);
+
+/** @return whether a client's handshake was refused, and another offer may pass. @role owner */
+CN_MUST_CHECK bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret);
 
 /**
  * Within CN_GUARD_OPENSSL: makes a context that demands the peer's certificate.

@@ -11,7 +11,7 @@ import tempfile
 import time
 
 KEYS = {"ec": ("EC", "ec_paramgen_curve:P-256"), "p384": ("EC", "ec_paramgen_curve:P-384"),
-        "rsa": ("RSA", "rsa_keygen_bits:2048")}
+        "p521": ("EC", "ec_paramgen_curve:P-521"), "rsa": ("RSA", "rsa_keygen_bits:2048")}
 SERVER, CLIENT = "2b06010505070301", "2b06010505070302"
 UTF8_STRING, BMP_STRING, DAY = 0x0C, 0x1E, 86400
 
@@ -44,16 +44,20 @@ def openssl(*argv: object, data: bytes | None = None) -> bytes:
 
 class Certificate:
     """Without an issuer it is a root CA. names: common names, as text or as encoded strings.
-    days: from and until when it is valid. `chain` has it with its intermediates, in PEM."""
+    days: from and until when it is valid. renews: a certificate whose key it has.
+    `chain` has it with its intermediates, in PEM."""
 
     def __init__(self, folder: pathlib.Path, *names: str | bytes,
                  issuer: "Certificate | None" = None, is_ca: bool = False, key: str = "ec",
                  usages: tuple[str, ...] = (CLIENT,), hosts: tuple[str, ...] = (),
-                 days: tuple[float, float] = (-1, 1)) -> None:
+                 days: tuple[float, float] = (-1, 365), renews: "Certificate | None" = None) -> None:
         self.dir = pathlib.Path(tempfile.mkdtemp(dir=folder))
         self.key_file, self.cert_file = self.dir / "key.pem", self.dir / "cert.pem"
-        openssl("genpkey", "-algorithm", KEYS[key][0], "-pkeyopt", KEYS[key][1], "-out",
-                self.key_file)
+        if renews:
+            self.key_file = renews.key_file
+        else:
+            openssl("genpkey", "-algorithm", KEYS[key][0], "-pkeyopt", KEYS[key][1], "-out",
+                    self.key_file)
         self.algorithm: bytes = (der(0x30, oid("2a864886f70d01010b"), der(5)) if key == "rsa"
                                  else der(0x30, oid("2a8648ce3d040302")))
         fields = [("55040a", der(UTF8_STRING, b"test")), *(
@@ -65,7 +69,8 @@ class Certificate:
             extensions.append(extension("551d25", *map(oid, usages)))
         if hosts:
             extensions.append(extension("551d11", *map(host_name, hosts)))
-        times = (time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + d * DAY)) for d in days)
+        since, self.until = (int(time.time() + d * DAY) for d in days)
+        times = (time.strftime("%y%m%d%H%M%SZ", time.gmtime(t)) for t in (since, self.until))
         body = der(0x30, der(0xA0, der(2, b"\2")), der(2, b"\1" + os.urandom(8)), signer.algorithm,
                    signer.subject, der(0x30, *(der(0x17, t.encode()) for t in times)), self.subject,
                    openssl("pkey", "-in", self.key_file, "-pubout", "-outform", "DER"),

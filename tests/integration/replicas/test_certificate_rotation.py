@@ -3,7 +3,6 @@
 """Three replicas with certificates: all certificates and the CA are replaced under load, and no
 session ends. With --full, the example in Java submits exactly once through failovers."""
 
-import json
 import os
 import re
 import shutil
@@ -12,58 +11,10 @@ import subprocess
 import harness
 import pki
 import vsrun
-from chain import FIRST_HOST, PATIENCE, Chain
+from certified import CertifiedChain
+from chain import FIRST_HOST, PATIENCE
 from checks import expect, expect_equal, expect_kept, expect_safe
 from dpdk_ring import dpdk_on_hugepages
-
-
-class CertifiedChain(Chain):
-    """Each replica and client has a folder of files that are replaced as Kubernetes does it."""
-
-    def __init__(self, args, **settings):
-        super().__init__(args, **settings)
-        self.ca = pki.Certificate(self.dir, "first root")
-        self.options.update(key=None, read_key=None)
-        self.issue(self.ca)
-        self.trust(self.ca)
-        for node in self.nodes:
-            pki.mount(self.folder(node), access="".join(f"write host{h}\n" for h in self.hosts))
-        for host in self.hosts:
-            self.client_options[host].update(self.files(host), key=None)
-
-    def folder(self, place):
-        return self.dir / f"secrets{place}"
-
-    def files(self, place):
-        return {path.name: path for path in self.folder(place).glob("[a-z]*")}
-
-    def launch(self, node, **options):
-        return super().launch(node, **self.files(node), **options)
-
-    def issue(self, ca):
-        for place in (*self.nodes, *self.hosts):
-            new = pki.Certificate(self.dir, f"host{place}", issuer=ca, hosts=(self.ip(place),),
-                                  usages=(pki.SERVER if place in self.nodes else pki.CLIENT,))
-            pki.mount(self.folder(place), cert=new.chain, private_key=new.key_file.read_text())
-
-    def trust(self, *authorities):
-        for place in (*self.nodes, *self.hosts):
-            pki.mount(self.folder(place), ca="".join(ca.pem for ca in authorities))
-
-    def await_answer(self, holder, ca, words):
-        """Waits until each replica gives a client with these files this outcome."""
-        def outcome(node):
-            return self.cluster.popen(FIRST_HOST, [
-                f"{self.build}/tests/integration/client_probe", f"to={self.addresses(node)}",
-                f"cert={holder.cert_file}", f"private_key={holder.key_file}", f"ca={ca.cert_file}",
-                "read_only=1"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                text=True).communicate(timeout=PATIENCE)[0]
-
-        for node in self.nodes:
-            vsrun.wait_for(lambda n=node: words in outcome(n), PATIENCE, lambda n=node: outcome(n))
-
-    def sessions(self):
-        return json.loads(self.admin(1, "sessions", "--json", "ledger"))["sessions"]
 
 
 def rotation(args, **settings):

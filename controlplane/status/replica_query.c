@@ -138,6 +138,7 @@ const char *cn_replica_query_warning_name(uint32_t warning)
 		[CN_WARNING_TLS] = "replica_tls",
 		[CN_WARNING_CERTIFICATE] = "replica_certificate",
 		[CN_WARNING_ACCESS_FILE] = "replica_access_file",
+		[CN_WARNING_EXPIRY] = "replica_expiry",
 	};
 
 	return warning < CN_WARNING_N ? names[warning] : "replica";

@@ -7,7 +7,7 @@ service_client_io = files('alarm.c', 'service/address.c', 'service/address_list.
   'service/certificates.c', 'service/client_connection.c', 'service/client_handle.c',
   'service/client_life.c', 'service/fork_guard.c', 'service/key_file.c', 'service/lookup.c',
   'service/position.c', 'service/tls.c', 'service/tls_peer.c', 'service/tls_policy.c',
-  'service/typed_text.c', 'service/watched_files.c')
+  'service/typed_text.c', 'service/validity.c', 'service/watched_files.c')
 service_access_file = files('service/access_file.c')
 service_refusals = files('service/refusals.c')
 dep_libssl = [dependency('libssl', version: '>=3.0'), dep_libcrypto]

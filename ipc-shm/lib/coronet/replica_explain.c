@@ -306,6 +306,7 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 	case CN_WARNING_KEY_FILE:
 	case CN_WARNING_ACCESS_FILE:
 	case CN_WARNING_CERTIFICATE:
+	case CN_WARNING_EXPIRY:
 	case CN_WARNING_TLS:
 	case CN_WARNING_LOOPBACK:
 		warn_of_listener(t, s);

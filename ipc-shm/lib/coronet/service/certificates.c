@@ -8,6 +8,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -123,13 +124,6 @@ static bool read_private_key(struct reading *r)
 	       blame(r, PRIVATE_KEY, "is open to all users; run chmod o-rw on it");
 }
 
-static time_t seconds_of(const ASN1_TIME *time)
-{
-	struct tm tm;
-
-	return ASN1_TIME_to_tm(time, &tm) == 1 ? timegm(&tm) : 0;
-}
-
 /** The key's own certificate may stand anywhere in its file. */
 static bool use_chain(struct reading *r)
 {
@@ -145,8 +139,6 @@ static bool use_chain(struct reading *r)
 	if (own == NULL) {
 		return blame(r, CERT, "does not belong to the private key; replace both");
 	}
-	c->valid_from = seconds_of(X509_get0_notBefore(own));
-	c->valid_until = seconds_of(X509_get0_notAfter(own));
 	ok = SSL_CTX_use_cert_and_key(c->context, own, r->key, r->chain, 1) == 1;
 	X509_free(own);
 	return ok || blame_with_reason(r, CERT);
@@ -164,24 +156,75 @@ static bool trust(struct reading *r)
 	return true;
 }
 
-static bool parse(struct reading *r, bool must_be_valid)
+/** @return a predicate if no client can accept a server's certificate, whatever it trusts */
+static const char *defect_of(SSL_CTX *context)
+{
+	if (X509_check_purpose(SSL_CTX_get0_certificate(context), X509_PURPOSE_SSL_SERVER, 0) !=
+		1) {
+		return "is not for servers; it needs the extended key usage serverAuth";
+	}
+	return cn_tls_can_sign(context)
+		       ? NULL
+		       : "has a key that TLS 1.3 or this host's SignatureAlgorithms do not allow";
+}
+
+static bool works(const struct cn_certificates *c)
+{
+	return c->defect == NULL && c->validity.lapsed.until == 0;
+}
+
+/** Writes how a certificate that has lapsed or is due stands, and the remedy. */
+static const char *date(const struct cn_validity_subject *s, time_t now, char *ret, size_t cap)
+{
+	const bool is_early = now < s->from;
+	char when[32] = "an unknown day";
+	struct tm tm;
+
+	if (gmtime_r(is_early ? &s->from : &s->until, &tm) != NULL) {
+		(void)strftime(when, sizeof when, "%Y-%m-%d %H:%M UTC", &tm);
+	}
+	(void)snprintf(ret, cap,
+		is_early         ? "is not valid yet (from %s); check the clock"
+		: now < s->until ? "expires on %s; renew it"
+				 : "has expired (%s); renew it",
+		when);
+	return ret;
+}
+
+static bool blame_failure(struct reading *r)
+{
+	const struct cn_validity *v = &r->result.validity;
+	char predicate[160], text[80];
+
+	if (r->result.defect != NULL) {
+		return blame(r, CERT, r->result.defect);
+	}
+	(void)date(&v->lapsed, v->judged_at, text, sizeof text);
+	(void)snprintf(predicate, sizeof predicate, "has \"%s\", which %s", v->lapsed.name, text);
+	return blame(r, v->lapsed.is_in_ca_file ? CA : CERT, v->lapsed.is_own ? text : predicate);
+}
+
+static bool parse(struct reading *r, bool must_work)
 {
 	r->result.context = cn_tls_new_certified_context();
 	if (r->result.context == NULL) {
 		return blame_with_reason(r, CERT);
 	}
-	if (!read_certificates(r, CERT, &r->chain) || !read_private_key(r) || !use_chain(r)) {
+	if (!read_certificates(r, CERT, &r->chain) || !read_private_key(r) || !use_chain(r) ||
+		!read_certificates(r, CA, &r->authorities) || !trust(r)) {
 		return false;
 	}
-	if (must_be_valid && cn_certificates_lapse(&r->result) != NULL) {
-		return blame(r, CERT, cn_certificates_lapse(&r->result));
+	if (!cn_validity_judge(r->result.context, time(NULL), &r->result.validity)) {
+		return blame_with_reason(r, CA);
 	}
-	return read_certificates(r, CA, &r->authorities) && trust(r);
+	r->result.defect = r->result.is_server ? defect_of(r->result.context) : NULL;
+	return !must_work || works(&r->result) || blame_failure(r);
 }
 
 static bool load(struct cn_certificates *c)
 {
-	struct reading r = {.files = &c->files};
+	struct reading r = {.files = &c->files, .result.is_server = c->is_server};
+	const bool must_work = c->context != NULL && cn_certificates_check(c);
 	bool ok = true;
 
 	for (unsigned i = 0; i < N_FILES && ok; i++) {
@@ -189,7 +232,7 @@ static bool load(struct cn_certificates *c)
 	}
 	cn_fork_guard_enter(CN_GUARD_OPENSSL);
 	ERR_clear_error();
-	ok = ok && parse(&r, c->context != NULL && cn_certificates_lapse(c) == NULL);
+	ok = ok && parse(&r, must_work);
 	SSL_CTX_free(ok ? c->context : r.result.context);
 	sk_X509_pop_free(r.chain, X509_free);
 	sk_X509_pop_free(r.authorities, X509_free);
@@ -201,17 +244,17 @@ static bool load(struct cn_certificates *c)
 	}
 	if (ok) {
 		c->context = r.result.context;
-		c->valid_from = r.result.valid_from;
-		c->valid_until = r.result.valid_until;
+		c->defect = r.result.defect;
+		c->validity = r.result.validity;
 		c->files.fault[0] = '\0';
 	}
 	return ok;
 }
 
 cs_error_t cn_certificates_open(const char *cert_file, const char *private_key_file,
-	const char *ca_file, struct cn_certificates *ret)
+	const char *ca_file, bool is_server, struct cn_certificates *ret)
 {
-	*ret = (struct cn_certificates){0};
+	*ret = (struct cn_certificates){.is_server = is_server};
 	if (!cn_watched_files_open(
 		    (const char *[]){cert_file, private_key_file, ca_file}, N_FILES, &ret->files)) {
 		return CS_ERR_NO_MEMORY;
@@ -224,14 +267,57 @@ void cn_certificates_reload(struct cn_certificates *c)
 	(void)load(c); /* `fault` tells */
 }
 
-const char *cn_certificates_lapse(const struct cn_certificates *c)
+bool cn_certificates_check(struct cn_certificates *c)
 {
 	const time_t now = time(NULL);
 
-	if (c->context == NULL || (now >= c->valid_from && now < c->valid_until)) {
-		return NULL;
+	if (c->context != NULL && (now < c->validity.judged_at || now >= c->validity.changes_at)) {
+		cn_fork_guard_enter(CN_GUARD_OPENSSL);
+		(void)cn_validity_judge(
+			c->context, now, &c->validity); /* or else at the next call */
+		ERR_clear_error();
+		cn_fork_guard_leave(CN_GUARD_OPENSSL);
 	}
-	return now < c->valid_from ? "is not valid yet; check the clock" : "has expired; renew it";
+	return works(c);
+}
+
+/** A report has no room for both a subject and a path. */
+static const char *setting_of(const struct cn_validity_subject *s)
+{
+	return s->is_in_ca_file ? "`ca_file`" : "`cert_file`";
+}
+
+void cn_certificates_explain_failure(const struct cn_certificates *c, char *ret, size_t cap)
+{
+	const struct cn_validity *v = &c->validity;
+	char text[80];
+
+	if (works(c)) {
+		ret[0] = '\0';
+	} else if (c->defect != NULL) {
+		(void)snprintf(ret, cap, "Clients refuse the certificate in `cert_file`, which %s.",
+			c->defect);
+	} else {
+		(void)snprintf(ret, cap, "%s: \"%s\" in %s %s.",
+			v->trusts_nobody ? "No CA for clients is valid"
+					 : "Clients refuse this replica's certificate",
+			v->lapsed.name, setting_of(&v->lapsed),
+			date(&v->lapsed, v->judged_at, text, sizeof text));
+	}
+}
+
+void cn_certificates_explain_expiry(const struct cn_certificates *c, char *ret, size_t cap)
+{
+	const struct cn_validity_subject *s = &c->validity.expiring;
+	char text[80];
+
+	ret[0] = '\0';
+	if (s->until != 0) {
+		(void)snprintf(ret, cap, "The certificate \"%s\" in %s %s%s.", s->name,
+			setting_of(s),
+			date(s, CN_MAX(c->validity.judged_at, s->from), text, sizeof text),
+			s->is_in_ca_file ? ", or remove it if nobody needs it" : "");
+	}
 }
 
 void cn_certificates_close(struct cn_certificates *c)

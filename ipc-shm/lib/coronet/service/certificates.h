@@ -3,19 +3,18 @@
 #ifndef CN_CERTIFICATES_H
 #define CN_CERTIFICATES_H
 
+#include "ipc-shm/lib/coronet/service/validity.h"
 #include "ipc-shm/lib/coronet/service/watched_files.h"
 
 #include <corosync/corotypes.h>
-#include <time.h>
-
-/** Certificates in a chain, with its root. Each costs the check of a signature. */
-#define CN_CHAIN_MAX 10
 
 /** All zero: none. */
 struct cn_certificates {
 	struct cn_watched_files files;
-	struct ssl_ctx_st *context;     /**< a connection keeps the one that it began with */
-	time_t valid_from, valid_until; /**< of the own certificate */
+	struct ssl_ctx_st *context; /**< a connection keeps the one that it began with */
+	bool is_server;
+	const char *defect; /**< why no client can accept a server's certificate; or NULL */
+	struct cn_validity validity;
 };
 
 /**
@@ -27,7 +26,7 @@ struct cn_certificates {
  * @role any
  */
 CN_MUST_CHECK cs_error_t cn_certificates_open(const char *cert_file, const char *private_key_file,
-	const char *ca_file, struct cn_certificates *ret);
+	const char *ca_file, bool is_server, struct cn_certificates *ret);
 
 /**
  * Reads the files again. Unless all are good, fit together and are valid now, nothing changes but
@@ -37,8 +36,14 @@ CN_MUST_CHECK cs_error_t cn_certificates_open(const char *cert_file, const char 
  */
 void cn_certificates_reload(struct cn_certificates *c);
 
-/** @return a predicate if the certificate in use is not valid now; else NULL. @role owner */
-const char *cn_certificates_lapse(const struct cn_certificates *c);
+/** Brings `validity` up to the wall clock. @return whether handshakes can work. @role owner */
+bool cn_certificates_check(struct cn_certificates *c);
+
+/** Writes why handshakes cannot work into ret[cap]: a sentence, or "". @role owner */
+void cn_certificates_explain_failure(const struct cn_certificates *c, char *ret, size_t cap);
+
+/** Writes which certificate is due for renewal into ret[cap]: a sentence, or "". @role owner */
+void cn_certificates_explain_expiry(const struct cn_certificates *c, char *ret, size_t cap);
 
 /** @role owner */
 void cn_certificates_close(struct cn_certificates *c);

@@ -86,7 +86,7 @@ static cs_error_t read_certificates(
 	struct coronet_client *c, const struct coronet_client_config *config)
 {
 	const cs_error_t err = cn_certificates_open(config->cert_file, config->private_key_file,
-		config->ca_file, &c->keys.certificates);
+		config->ca_file, false, &c->keys.certificates);
 
 	(void)snprintf(c->why, sizeof c->why, "%s", c->keys.certificates.files.fault);
 	return err;

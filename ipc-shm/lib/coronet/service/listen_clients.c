@@ -49,7 +49,7 @@ static void explain_handshake(const struct cn_tls *t, char *ret, size_t cap)
 	if (t->peer.verify_error != 0) {
 		(void)snprintf(ret, cap, "its certificate %s",
 			cn_tls_peer_fault(&t->peer, true, fault, sizeof fault));
-	} else if (t->shares_no_algorithm) {
+	} else if (cn_tls_shares_no_algorithm(t)) {
 		(void)snprintf(ret, cap,
 			"it has offered no cipher suite or no group that this host allows (%s)",
 			t->reason);

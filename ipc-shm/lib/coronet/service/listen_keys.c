@@ -70,7 +70,7 @@ static cs_error_t open_certificates(
 {
 	struct cn_certificates *c = &k->keys.certificates;
 	cs_error_t err = cn_certificates_open(
-		config->cert_file, config->private_key_file, config->ca_file, c);
+		config->cert_file, config->private_key_file, config->ca_file, true, c);
 
 	if (err == CS_OK && !cn_watched_files_open(&config->access_file, 1, &k->access_file)) {
 		err = CS_ERR_NO_MEMORY;
@@ -108,22 +108,20 @@ cs_error_t cn_listen_keys_open(
 static void refresh_certificates(struct cn_listen_keys *k, cn_ns now)
 {
 	struct cn_certificates *c = &k->keys.certificates;
-	const char *lapse;
 
 	if (cn_watched_files_due(&c->files, now)) {
 		cn_certificates_reload(c);
 	}
-	lapse = cn_certificates_lapse(c);
+	k->certificates_fail = !cn_certificates_check(c);
 	if (c->files.fault[0] != '\0') {
 		(void)snprintf(k->certificate_fault, sizeof k->certificate_fault,
 			"The earlier certificates stay in use%s. %s",
-			lapse != NULL ? ", and are not valid now" : "", c->files.fault);
+			k->certificates_fail ? ", and are not valid now" : "", c->files.fault);
 	} else {
-		(void)snprintf(k->certificate_fault, sizeof k->certificate_fault,
-			lapse != NULL ? "Clients refuse the certificate in `cert_file`, which %s."
-				      : "%s",
-			lapse != NULL ? lapse : "");
+		cn_certificates_explain_failure(
+			c, k->certificate_fault, sizeof k->certificate_fault);
 	}
+	cn_certificates_explain_expiry(c, k->expiry, sizeof k->expiry);
 }
 
 bool cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)

@@ -237,6 +237,19 @@ static bool host_shake_hands(void *env)
 	return !cn_list_empty(&l->handshakes) || l->callers != 0;
 }
 
+static void report_handshakes(const struct cn_service_listener *l)
+{
+	const struct cn_listen_keys *k = &l->keys;
+	const struct cn_certificates *c = &k->keys.certificates;
+	enum cn_handshakes which = k->is_forbidden ? CN_HANDSHAKES_NONE : CN_HANDSHAKES_ALL;
+
+	if (!k->is_forbidden && k->certificates_fail) {
+		which = k->keys.full.n != 0 ? CN_HANDSHAKES_SOME : CN_HANDSHAKES_NONE;
+	}
+	cn_durable_note_handshakes(l->server.replica, which,
+		c->context != NULL ? (uint64_t)CN_MAX(c->validity.valid_until, 1) : 0);
+}
+
 size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 {
 	struct epoll_event events[BATCH_MAX];
@@ -247,6 +260,7 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 	if (cn_listen_keys_refresh(&l->keys, now)) {
 		cn_server_set_access(&l->server, &l->keys.access);
 	}
+	report_handshakes(l);
 	cn_refusals_tick(&l->refusals, now);
 	if (l->paused != 0 && now >= l->paused_until) {
 		l->callers |= l->paused;
@@ -279,11 +293,11 @@ void cn_service_listener_describe(
 	const bool is_minor = ret->warning == CN_WARNING_CLOCK ||
 			      ret->warning == CN_WARNING_FALLBACK ||
 			      ret->warning == CN_WARNING_UNSTORED;
-	const bool has_bad_file =
-		l->keys.access_file.fault[0] != '\0' || l->keys.certificate_fault[0] != '\0';
+	const bool is_urgent = l->keys.access_file.fault[0] != '\0' ||
+			       l->keys.certificate_fault[0] != '\0' || l->keys.is_forbidden;
 
 	cn_server_describe(&l->server, &ret->service);
-	if (ret->warning != CN_WARNING_NONE && !(is_minor && has_bad_file)) {
+	if (ret->warning != CN_WARNING_NONE && !(is_minor && is_urgent)) {
 		return;
 	}
 	if (l->keys.access_file.fault[0] != '\0') {
@@ -301,6 +315,9 @@ void cn_service_listener_describe(
 	} else if (l->loopback[0] != '\0') {
 		ret->warning = CN_WARNING_LOOPBACK;
 		ret->service_fault = l->loopback;
+	} else if (l->keys.expiry[0] != '\0') {
+		ret->warning = CN_WARNING_EXPIRY;
+		ret->service_fault = l->keys.expiry;
 	}
 }
 

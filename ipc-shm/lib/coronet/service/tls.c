@@ -311,6 +311,12 @@ bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret)
 	return false;
 }
 
+bool cn_tls_shares_no_algorithm(const struct cn_tls *t)
+{
+	return t->code == SSL_R_NO_SHARED_CIPHER || t->code == SSL_R_NO_SHARED_GROUPS ||
+	       t->code == SSL_R_NO_SUITABLE_KEY_SHARE;
+}
+
 /** @param rc of a call of OpenSSL, which this passes on */
 static int checked(struct cn_tls *t, int rc, cs_error_t error)
 {
@@ -320,12 +326,9 @@ static int checked(struct cn_tls *t, int rc, cs_error_t error)
 		fail(t, CS_ERR_TRY_AGAIN, 0);
 	} else if (rc <= 0 && outcome != SSL_ERROR_WANT_READ && outcome != SSL_ERROR_WANT_WRITE) {
 		const unsigned long first = ERR_peek_error();
-		const int code = ERR_GET_LIB(first) == ERR_LIB_SSL ? ERR_GET_REASON(first) : 0;
 
-		t->alert = CN_MAX(code - SSL_AD_REASON_OFFSET, 0);
-		t->shares_no_algorithm = code == SSL_R_NO_SHARED_CIPHER ||
-					 code == SSL_R_NO_SHARED_GROUPS ||
-					 code == SSL_R_NO_SUITABLE_KEY_SHARE;
+		t->code = ERR_GET_LIB(first) == ERR_LIB_SSL ? ERR_GET_REASON(first) : 0;
+		t->alert = CN_MAX(t->code - SSL_AD_REASON_OFFSET, 0);
 		/* In TLS 1.3 a client's handshake is complete before its certificate is checked. */
 		fail(t,
 			t->alert != 0 && t->peer.has_certificate && !t->has_data ? CS_ERR_SECURITY
@@ -445,11 +448,13 @@ void cn_tls_send(struct cn_tls *t, struct cn_buffer *output)
 
 /* The host's settings. */
 
-/** @return why two sides in memory cannot shake hands, or NULL */
-static const char *try_handshake(void)
+/**
+ * @param ret_code the server's `code`
+ * @return why two sides in memory cannot shake hands, or NULL
+ */
+static const char *try_handshake(const struct cn_tls_keys *keys, int *ret_code)
 {
-	const struct cn_tls_keys keys = {.full.n = 1, .full.at[0].identity = "trial"};
-	struct cn_tls sides[2] = {{.keys = &keys, .error = CS_OK}, {.keys = &keys, .error = CS_OK}};
+	struct cn_tls sides[2] = {{.keys = keys, .error = CS_OK}, {.keys = keys, .error = CS_OK}};
 	BIO *ends[2] = {NULL, NULL};
 	const char *reason = NULL;
 
@@ -468,17 +473,30 @@ static const char *try_handshake(void)
 		(void)shake_hands(&sides[i % 2]);
 		reason = sides[i % 2].reason;
 	}
+	*ret_code = sides[1].code;
 	SSL_free(sides[0].ssl);
 	SSL_free(sides[1].ssl);
 	return reason;
 }
 
+bool cn_tls_can_sign(SSL_CTX *certified)
+{
+	int code;
+
+	/* The server signs first. That it is no good client of itself does not matter. */
+	(void)try_handshake(&(struct cn_tls_keys){.certificates.context = certified}, &code);
+	return code != SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM &&
+	       code != SSL_R_NO_SHARED_SIGNATURE_ALGORITHMS;
+}
+
 bool cn_tls_is_allowed(char *why, size_t why_len)
 {
+	const struct cn_tls_keys keys = {.full.n = 1, .full.at[0].identity = "trial"};
 	const char *reason;
+	int code;
 
 	cn_fork_guard_enter(CN_GUARD_OPENSSL);
-	reason = try_handshake();
+	reason = try_handshake(&keys, &code);
 	cn_fork_guard_leave(CN_GUARD_OPENSSL);
 	if (reason != NULL) {
 		(void)snprintf(why, why_len,

@@ -50,10 +50,10 @@ struct cn_tls {
 	size_t budget;  /**< that the present call may still take from the socket [bytes] */
 	/** CS_OK; CS_ERR_SECURITY: the handshake was refused; CS_ERR_TRY_AGAIN: any other end. */
 	cs_error_t error;
-	int cause;                /**< the errno of that end, or 0 */
-	const char *reason;       /**< OpenSSL's words for that end, or NULL */
-	bool shares_no_algorithm; /**< that end is for want of a common suite or group */
-	int alert;                /**< by which the peer has ended it, or 0 */
+	int cause;          /**< the errno of that end, or 0 */
+	const char *reason; /**< OpenSSL's words for that end, or NULL */
+	int code;           /**< OpenSSL's SSL_R_* for it, or 0 */
+	int alert;          /**< by which the peer has ended it, or 0 */
 	struct cn_tls_peer peer;
 };
 
@@ -70,6 +70,9 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const
 /** @return whether a client's handshake was refused, and another offer may pass. @role owner */
 CN_MUST_CHECK bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret);
 
+/** @return whether a server has found no common suite or group. @role owner */
+bool cn_tls_shares_no_algorithm(const struct cn_tls *t);
+
 /**
  * Within CN_GUARD_OPENSSL: makes a context that demands the peer's certificate.
  *
@@ -77,6 +80,14 @@ CN_MUST_CHECK bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer
  * @role any
  */
 struct ssl_ctx_st *cn_tls_new_certified_context(void);
+
+/**
+ * Within CN_GUARD_OPENSSL: tries a server's certificate in a handshake in memory.
+ *
+ * @return false if OpenSSL finds no signature algorithm for its key
+ * @role any
+ */
+CN_MUST_CHECK bool cn_tls_can_sign(struct ssl_ctx_st *certified);
 
 /**
  * Tells the peer that all is sent; receiving goes on. If that sets `is_blocked`, call it again.

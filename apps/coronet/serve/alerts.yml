@@ -127,7 +127,20 @@ groups:
         annotations:
           summary: >-
             The replica of {{ $labels.group }} on node {{ $labels.node }} warns of its disk, its
-            program, its state, its clock or a second history. Run coronet diagnose.
+            program, its state, its clock, its TLS or a second history. Run coronet diagnose.
+
+      - alert: CoronetCertificateExpires
+        # A short-lived certificate always ends within 30 days. Its replica knows when it is late.
+        expr: >-
+          max by (job, group, node) (
+            coronet_replica_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+            and coronet_replica_warning == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A certificate or CA of {{ $labels.group }} on node {{ $labels.node }} expires within
+            30 days, or has expired. coronet diagnose names it.
 
       - alert: CoronetReplicaDiskLow
         expr: coronet_replica_disk_free_bytes < coronet_replica_disk_bytes

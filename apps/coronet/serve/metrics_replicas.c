@@ -55,6 +55,7 @@ enum {
 	MIN_VERSION,
 	MAX_VERSION,
 	UNDECIDED,
+	EXPIRY,
 	N_OF_REPLICA
 };
 
@@ -80,6 +81,8 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[MIN_VERSION] = {"replica_min_version", "Lowest version that the program implements."},
 	[MAX_VERSION] = {"replica_max_version", "Highest version that the program implements."},
 	[UNDECIDED] = {"replica_replies_undecided", "1 if replies differ, and no majority agrees."},
+	[EXPIRY] = {"replica_certificate_expiry_timestamp_seconds",
+		"Earliest expiry in the replica's chain and CA file, since 1970."},
 };
 
 static void print_group(
@@ -98,6 +101,14 @@ static void print_group(
 
 	cn_exposition_sample(out, of_group[family].name,
 		(const struct cn_label[]){{"group", g->name}, {0}}, (double)values[family]);
+}
+
+static uint64_t expiry_s(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	struct cn_report_sections sections;
+
+	cn_replica_query_sections(s, r, &sections);
+	return sections.fitness.valid_until_s;
 }
 
 static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
@@ -123,13 +134,15 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		[REFUSED] = (double)health->service.refused,
 		[MIN_VERSION] = logic.min_version,
 		[MAX_VERSION] = logic.max_version,
-		[UNDECIDED] = logic.verdict == CN_REPLIES_UNDECIDED};
+		[UNDECIDED] = logic.verdict == CN_REPLIES_UNDECIDED,
+		[EXPIRY] = family == EXPIRY ? (double)expiry_s(s, r) : 0};
 	char node[sizeof "4294967295"];
 	char pid[sizeof "4294967295"];
 
 	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0) ||
 		(family >= SYNC && health->is_known == 0) ||
-		(family >= BEGUN && health->service.state == CN_SERVICE_OFF)) {
+		(family >= BEGUN && health->service.state == CN_SERVICE_OFF) ||
+		(family == EXPIRY && values[EXPIRY] == 0)) {
 		return;
 	}
 	(void)snprintf(node, sizeof node, "%u", r->node);

@@ -72,3 +72,33 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="CoronetElectionsFrequent",group="g",cause="timeout"}', value: 1}
+
+  - name: a certificate that is due alerts once, and a short-lived one that is not due does not
+    interval: 1m
+    input_series:
+      - series: coronet_replica_certificate_expiry_timestamp_seconds{instance="a",node="1"}
+        values: 1728000x20
+      - series: coronet_replica_warning{instance="a",node="1"}
+        values: 1x20
+      - series: coronet_replica_certificate_expiry_timestamp_seconds{instance="b",node="1"}
+        values: 1728000x20
+      - series: coronet_replica_warning{instance="b",node="1"}
+        values: 1x20
+      - series: coronet_replica_certificate_expiry_timestamp_seconds{instance="a",node="2"}
+        values: 86400x20
+      - series: coronet_replica_warning{instance="a",node="2"}
+        values: 0x20
+      - series: coronet_replica_certificate_expiry_timestamp_seconds{instance="a",node="3"}
+        values: 25920000x20
+      - series: coronet_replica_warning{instance="a",node="3"}
+        values: 1x20
+      - series: coronet_replica_certificate_expiry_timestamp_seconds{instance="a",node="4"}
+        values: 1x20
+      - series: coronet_replica_warning{instance="a",node="4"}
+        values: 1x20
+    promql_expr_test:
+      - expr: count by (node) (ALERTS{alertname="CoronetCertificateExpires",alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{node="1"}', value: 1}
+          - {labels: '{node="4"}', value: 1}

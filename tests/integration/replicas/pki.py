@@ -50,7 +50,8 @@ class Certificate:
     def __init__(self, folder: pathlib.Path, *names: str | bytes,
                  issuer: "Certificate | None" = None, is_ca: bool = False, key: str = "ec",
                  usages: tuple[str, ...] = (CLIENT,), hosts: tuple[str, ...] = (),
-                 days: tuple[float, float] = (-1, 365), renews: "Certificate | None" = None) -> None:
+                 days: tuple[float, float] = (-1, 365),
+                 renews: "Certificate | None" = None) -> None:
         self.dir = pathlib.Path(tempfile.mkdtemp(dir=folder))
         self.key_file, self.cert_file = self.dir / "key.pem", self.dir / "cert.pem"
         if renews:

@@ -2,13 +2,14 @@
 /* Intersects the protocol's suites and groups with the host's; see tls_policy.h. */
 #include "ipc-shm/lib/coronet/service/tls_policy.h"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <stdatomic.h>
 #include <string.h>
 
 /** Sets of suites have bit i for suites[i]. */
 #define SUITES_SHA256 3u
 #define SUITES_SHA384 4u
+#define HYBRID        "X25519MLKEM768"
 #define LIST_MAX      96u /**< all names, with colons [bytes] */
 
 /** In the order of preference. Releases up to 0.5.0 have only the first. */
@@ -16,36 +17,80 @@ static const char *const suites[] = {
 	"TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"};
 
 /**
- * IANA's numbers of X25519, P-256, P-384 and X25519MLKEM768. With the finite-field groups, a
- * stranger could choose a key exchange that stalls a replica for many milliseconds.
+ * With IANA's numbers. With the finite-field groups, a stranger could choose a key exchange that
+ * stalls a replica for many milliseconds.
  */
-static const uint16_t groups[] = {29, 23, 24, 4588};
+static const struct {
+	uint16_t id;
+	const char *name;
+} groups[] = {{29, "X25519"}, {23, "P-256"}, {24, "P-384"}, {4588, HYBRID}};
 
-/** OpenSSL's own security callback, which enforces SECLEVEL. All contexts have the same. */
-static int (*_Atomic default_check)(const SSL *, const SSL_CTX *, int, int, int, void *, void *);
-
-/** @param id two bytes in network order */
-static bool is_our_group(const unsigned char *id)
+static void append(char list[LIST_MAX], const char *name)
 {
-	for (size_t i = 0; i < CN_ARRAY_LEN(groups); i++) {
-		if (groups[i] == (id[0] << 8 | id[1])) {
-			return true;
-		}
-	}
-	return false;
+	const size_t len = strlen(list);
+
+	(void)snprintf(list + len, LIST_MAX - len, "%s%s", len != 0 ? ":" : "", name);
 }
 
-/** A security callback. OpenSSL 3.0 can replace the host's list of groups, but not read it. */
-static int check(
-	const SSL *ssl, const SSL_CTX *context, int op, int bits, int nid, void *other, void *env)
+/** Lists those of a ClientHello's groups that are ours in env[LIST_MAX], and ends the handshake. */
+static int read_groups(SSL *ssl, int *ret_alert, void *env)
 {
-	if ((op == SSL_SECOP_CURVE_SUPPORTED || op == SSL_SECOP_CURVE_SHARED ||
-		    op == SSL_SECOP_CURVE_CHECK) &&
-		!is_our_group(other)) {
-		return 0;
+	const unsigned char *ids = NULL;
+	size_t len = 0;
+
+	(void)SSL_client_hello_get0_ext(
+		ssl, TLSEXT_TYPE_supported_groups, &ids, &len); /* or none */
+	for (size_t at = 2; at + 2 <= len; at += 2) {
+		for (size_t i = 0; i < CN_ARRAY_LEN(groups); i++) {
+			if (groups[i].id == (ids[at] << 8 | ids[at + 1])) {
+				append(env, groups[i].name);
+			}
+		}
 	}
-	return atomic_load_explicit(&default_check, memory_order_relaxed)(
-		ssl, context, op, bits, nid, other, env);
+	*ret_alert = SSL_AD_HANDSHAKE_FAILURE;
+	return SSL_CLIENT_HELLO_ERROR;
+}
+
+/**
+ * OpenSSL 3.0 has no call that reads the host's groups, but a ClientHello lists them.
+ *
+ * @return false: no memory
+ */
+static bool list_groups(SSL_CTX *context, char ret[LIST_MAX])
+{
+	SSL *client = SSL_new(context), *server = SSL_new(context);
+	BIO *ends[2];
+	const bool ok =
+		client != NULL && server != NULL && BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) == 1;
+
+	ret[0] = '\0';
+	if (ok) {
+		SSL_set_bio(client, ends[0], ends[0]);
+		SSL_set_bio(server, ends[1], ends[1]);
+		SSL_CTX_set_client_hello_cb(context, read_groups, ret);
+		(void)SSL_connect(client); /* neither side can succeed */
+		(void)SSL_accept(server);
+		SSL_CTX_set_client_hello_cb(context, NULL, NULL);
+		ERR_clear_error();
+	}
+	SSL_free(client);
+	SSL_free(server);
+	return ok;
+}
+
+static bool set_groups(SSL_CTX *context, char *list)
+{
+	char shares[LIST_MAX + 4];
+
+	/* As in OpenSSL 3.5's default, a second key share spares older servers a round trip. */
+	if (strncmp(list, HYBRID ":", sizeof HYBRID) == 0) {
+		(void)snprintf(shares, sizeof shares, "*" HYBRID "/*%s", list + sizeof HYBRID);
+		if (SSL_CTX_set1_groups_list(context, shares) == 1) {
+			return true;
+		}
+		ERR_clear_error();
+	}
+	return SSL_CTX_set1_groups_list(context, list) == 1;
 }
 
 /** @return the set of our suites that a context lists, and that its SECLEVEL allows */
@@ -59,7 +104,8 @@ static unsigned suites_of(const SSL_CTX *context)
 
 		for (unsigned i = 0; i < CN_ARRAY_LEN(suites); i++) {
 			if (strcmp(SSL_CIPHER_get_name(suite), suites[i]) == 0 &&
-				check(NULL, context, SSL_SECOP_CIPHER_SUPPORTED,
+				SSL_CTX_get_security_callback(context)(NULL, context,
+					SSL_SECOP_CIPHER_SUPPORTED,
 					SSL_CIPHER_get_bits(suite, NULL), 0,
 					(void *)(uintptr_t)suite,
 					SSL_CTX_get0_security_ex_data(context))) {
@@ -72,13 +118,10 @@ static unsigned suites_of(const SSL_CTX *context)
 
 static const char *list_of(unsigned set, char ret[LIST_MAX])
 {
-	int len = 0;
-
 	ret[0] = '\0';
 	for (unsigned i = 0; i < CN_ARRAY_LEN(suites); i++) {
 		if (set >> i & 1) {
-			len += snprintf(ret + len, LIST_MAX - (size_t)len, "%s%s",
-				len != 0 ? ":" : "", suites[i]);
+			append(ret, suites[i]);
 		}
 	}
 	return ret;
@@ -88,12 +131,15 @@ bool cn_tls_policy_apply(SSL_CTX *context)
 {
 	char list[LIST_MAX];
 
-	atomic_store_explicit(
-		&default_check, SSL_CTX_get_security_callback(context), memory_order_relaxed);
-	SSL_CTX_set_security_callback(context, check);
+	if (SSL_CTX_set_ciphersuites(context, list_of(suites_of(context), list)) != 1 ||
+		!list_groups(context, list)) {
+		return false;
+	}
 	/* Other libraries put AES-256 first, also beside a pre-shared key for SHA-256. */
 	(void)SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE);
-	return SSL_CTX_set_ciphersuites(context, list_of(suites_of(context), list)) == 1;
+	/* OpenSSL takes no empty list of groups, but one of suites. */
+	return list[0] != '\0' ? set_groups(context, list)
+			       : SSL_CTX_set_ciphersuites(context, "") == 1;
 }
 
 bool cn_tls_policy_choose_hash(SSL *ssl, bool is_fallback, bool *ret)

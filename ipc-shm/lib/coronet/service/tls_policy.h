@@ -14,7 +14,8 @@ struct ssl_ctx_st;
 struct ssl_st;
 
 /**
- * Narrows the host's settings in a new context. If nothing remains, its handshakes fail.
+ * Narrows the host's settings in a new context, which has no callbacks yet. If nothing remains,
+ * its handshakes fail.
  *
  * @return false, with OpenSSL's error
  * @role any

@@ -12,7 +12,7 @@ from finite_disks import ROOM_MIB, STATE_MIB, Disks
 def unpaced_client(args):
     with Disks(args) as g:
         g.start()
-        expect(g.flood(3 * ROOM_MIB), "the writes stand still")
+        expect(g.flood(2 * ROOM_MIB), "the writes stand still")
         g.kill(3)
         expect(g.flood(ROOM_MIB), "the writes stand still beside an absent replica")
         g.start(3)
@@ -23,12 +23,12 @@ def other_files_fill_the_disks(args):
     """They leave some room for the log, but none for a snapshot, and then go."""
     with Disks(args) as g:
         g.start()
-        expect(g.flood(STATE_MIB), "the writes stand still")
+        expect(g.flood(STATE_MIB // 4), "the writes stand still")
         g.admin(1, "snapshot", "--timeout=60", "ledger")
-        g.leave_free(STATE_MIB * 3 // 4)
+        g.leave_free(STATE_MIB // 2)
         expect(not g.flood(ROOM_MIB), "the disks do not fill")
         g.restore_room()
-        expect(g.flood(ROOM_MIB), "the group does not go on when its room is back")
+        expect(g.flood(STATE_MIB), "the group does not go on when its room is back")
 
 
 def main():

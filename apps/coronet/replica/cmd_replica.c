@@ -204,8 +204,8 @@ static int run(const struct verb *verb, int argc, char **argv)
 	}
 	if ((args.cert_file != NULL) != (args.private_key_file != NULL) ||
 		(args.cert_file != NULL) != (args.ca_file != NULL)) {
-		(void)cn_replica_cmd_fail(
-			"--cert, --private-key and --ca go together; --key is for a shared key");
+		(void)cn_replica_cmd_fail("--cert, --private-key and --ca go together; --key is "
+					  "for a pre-shared key");
 		return CN_CMD_USAGE;
 	}
 	if ((args.key_file != NULL) + (args.cert_file != NULL) + args.cleartext !=

@@ -117,7 +117,7 @@ cs_error_t coronet_replica_reply(
  * Within apply(): tells who a session is, also in the write of that session's end. That is the
  * common name of its client's certificate: up to 64 bytes of UTF-8 without control characters.
  *
- * @param identity [CORONET_IDENTITY_MAX] set to a string; empty for a shared key or `cleartext`
+ * @param identity [CORONET_IDENTITY_MAX] set to a string; empty for a pre-shared key or `cleartext`
  * @return the same at every replica: CS_OK; CS_ERR_NOT_EXIST: there is no such session;
  *   CS_ERR_BAD_OPERATION: not within apply(), or no `service`
  */

@@ -106,7 +106,7 @@ static const char *service_fault_of(const struct coronet_replica_config *c)
 	}
 	if (n_tls_files != 0 && n_tls_files != 4) {
 		return "`cert_file`, `private_key_file`, `ca_file` and `access_file` go together. "
-		       "`key_file` is for a shared key.";
+		       "`key_file` is for a pre-shared key.";
 	}
 	if (c->listen != NULL && ((c->key_file != NULL || n_tls_files != 0) == c->cleartext ||
 					 (c->key_file == NULL && c->read_key_file != NULL))) {

@@ -172,7 +172,7 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 	return (struct cn_durable_standing){.ready = ready,
 		.serves = ready && !is_stuck(d) && cn_durable_keeps_up(d, d->apply.point.index),
 		.is_fit = cn_durable_is_fit(d, CN_DUTY_SERVE),
-		.vouches = ready && cn_durable_is_fit(d, CN_DUTY_VOUCH),
+		.vouches = cn_durable_is_fit(d, CN_DUTY_VOUCH),
 		.leads = ready && leads(d),
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,

@@ -21,11 +21,10 @@ struct cn_durable_observer {
 
 /** Where the replica stands. */
 struct cn_durable_standing {
-	bool ready;   /**< it takes writes */
-	bool serves;  /**< and its own writes and reads move, and it keeps up */
-	bool is_fit;  /**< for CN_DUTY_SERVE, whether or not it is ready */
-	bool vouches; /**< it is ready, and fit for CN_DUTY_VOUCH */
-	bool leads;   /**< it is the first choice for entries that any replica could write */
+	bool ready;           /**< it takes writes */
+	bool serves;          /**< and its own writes and reads move, and it keeps up */
+	bool is_fit, vouches; /**< for CN_DUTY_SERVE, and CN_DUTY_VOUCH; ready or not */
+	bool leads; /**< it is the first choice for entries that any replica could write */
 	uint64_t incarnation;
 	uint64_t first;   /**< the lowest index of its log */
 	uint64_t applied; /**< an index */

@@ -37,7 +37,7 @@ def refusals(g):
          "is from no CA in", '"gateway"'),
         (g.files(g.issue("stranger")), "ACCESS", UNLISTED, '"stranger"'),
         (g.files(g.auditor), "ACCESS", "only reads", '"auditor"'),
-        ({"key": g.keygen("wrong")}, "SECURITY", "key", "its shared key is not in")]
+        ({"key": g.keygen("wrong")}, "SECURITY", "key", "its pre-shared key is not in")]
     if g.full:
         cases += [
             (g.files(g.issue("gateway", days=(1, 2))), "SECURITY", "not valid yet", '"gateway"'),
@@ -239,7 +239,7 @@ def saved_files(g):
     g.logs("takes only certificates")
     g.begin(cert=None, private_key=None, ca=None, access=None)
     g.refuses("CS_ERR_SECURITY", "takes no certificates", **g.files(g.gateway))
-    g.logs("it has shown no shared key")
+    g.logs("it has shown no pre-shared key")
 
 
 def long_files(g):

@@ -30,7 +30,7 @@ static const char *fault_of(const struct coronet_client_config *c)
 	if ((c->cert_file != NULL) != (c->private_key_file != NULL) ||
 		(c->cert_file != NULL) != (c->ca_file != NULL)) {
 		return "`cert_file`, `private_key_file` and `ca_file` go together. `key_file` is "
-		       "for a shared key.";
+		       "for a pre-shared key.";
 	}
 	if ((c->key_file != NULL) + (c->cert_file != NULL) + c->cleartext != 1) {
 		return "Set either `key_file` or `cleartext`, or else `cert_file`.";

@@ -54,7 +54,7 @@ static void explain_handshake(const struct cn_tls *t, char *ret, size_t cap)
 			"it has offered no cipher suite or no group that this host allows (%s)",
 			t->reason);
 	} else if (t->has_offered_key) {
-		(void)snprintf(ret, cap, "its shared key is %s",
+		(void)snprintf(ret, cap, "its pre-shared key is %s",
 			t->keys->full.n != 0
 				? "not in `key_file` or `read_key_file`"
 				: "of no use, since the replica takes only certificates");
@@ -63,9 +63,9 @@ static void explain_handshake(const struct cn_tls *t, char *ret, size_t cap)
 			ret, cap, "it refuses the replica's certificate, which %s", objection);
 	} else {
 		(void)snprintf(ret, cap, "it has shown no %s in TLS 1.3 (%s)",
-			t->keys->certificates.context == NULL ? "shared key"
+			t->keys->certificates.context == NULL ? "pre-shared key"
 			: t->keys->full.n == 0                ? "usable certificate"
-							      : "usable certificate or shared key",
+					       : "usable certificate or pre-shared key",
 			t->reason != NULL ? t->reason : "no reason");
 	}
 }

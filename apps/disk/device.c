@@ -6,7 +6,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fs.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +22,7 @@ static struct label {
 } label;
 
 static int device_fd;
+static int block_len;
 
 static uint64_t device_capacity(void)
 {
@@ -39,6 +42,11 @@ void cn_device_require(uint64_t len)
 			" for the disk and 1 MiB for its label; enlarge it",
 			cn_settings.device, capacity, len);
 	}
+}
+
+uint64_t cn_device_block_len(void)
+{
+	return (uint64_t)block_len;
 }
 
 uint64_t cn_device_len(void)
@@ -92,6 +100,8 @@ int cn_device_open(int dir_fd)
 	if (!S_ISBLK(st.st_mode)) {
 		cn_disk_exit(CN_EXIT_REFUSED, "device=%s is no block device", cn_settings.device);
 	}
+	cn_disk_require(
+		ioctl(device_fd, BLKSSZGET, &block_len) == 0, "find the device's block size");
 	cn_device_require(cn_settings.size);
 	id_fd = openat(dir_fd, "device", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	cn_disk_require(id_fd >= 0 && pread(id_fd, &id, sizeof id, 0) >= 0 &&

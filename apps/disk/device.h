@@ -21,6 +21,9 @@
  */
 int cn_device_open(int dir_fd);
 
+/** @return the unit in which the device erases [bytes] @role owner */
+uint64_t cn_device_block_len(void);
+
 /** @return the volume's length [bytes]; 0 on a new device @role owner */
 uint64_t cn_device_len(void);
 

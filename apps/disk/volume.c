@@ -18,8 +18,6 @@
 #include <unistd.h>
 
 #define ZEROS_LEN 65536u
-/** A device erases only whole blocks, which are no longer than this [bytes]. */
-#define DEVICE_BLOCK 4096u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 
@@ -104,7 +102,7 @@ static void overwrite_nonzero(uint64_t offset, uint64_t end)
 /** @param mode of fallocate(), which leaves zeros */
 static void erase(uint64_t offset, uint64_t len, int mode)
 {
-	const uint64_t unit = is_device() ? DEVICE_BLOCK : 1;
+	const uint64_t unit = is_device() ? cn_device_block_len() : 1;
 	const uint64_t from = (offset + unit - 1) / unit * unit;
 	const uint64_t to = (offset + len) / unit * unit;
 

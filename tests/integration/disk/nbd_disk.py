@@ -86,7 +86,7 @@ class Disk:
 
 
 @contextlib.contextmanager
-def loop_device(path, size):
+def loop_device(path, size, block_size=512):
     """Yields the name of a block device that is backed by a new, sparse file."""
     if not os.access("/dev/loop-control", os.W_OK):
         raise vsrun.NotRun("loop devices need root")
@@ -94,6 +94,9 @@ def loop_device(path, size):
         f.truncate(size)
     name = subprocess.check_output(["losetup", "--find", "--show", path], text=True).strip()
     try:
+        if subprocess.run(["losetup", f"--sector-size={block_size}", name], capture_output=True,
+                          check=False).returncode != 0:
+            raise vsrun.NotRun(f"this kernel has no devices with blocks of {block_size} bytes")
         yield name
     finally:
         subprocess.run(["losetup", "--detach", name], check=True)

@@ -175,9 +175,28 @@ def on_devices(disk: Disk, args: Namespace) -> None:
         refused(other, "blkdiscard -z")
 
 
+def large_blocks(disk: Disk, _args: Namespace) -> None:
+    """A device erases only whole blocks, which have up to 64 KiB since Linux 6.15."""
+    with contextlib.ExitStack() as stack:
+        for node, block_size in (1, 65536), (2, 16384), (3, 512):
+            device = loop_device(f"{disk.cluster.dir}/device{node}", 2 * SIZE, block_size)
+            disk.parameters[node] = [f"device={stack.enter_context(device)}"]
+        disk.start(1, 2, 3)
+        client, content = connect(disk, 1), bytearray(os.urandom(MIB))
+        client.write(0, content)
+        for command, flags, offset, length in ((nbd.TRIM, 0, 4096, 4096),
+                                               (nbd.TRIM, 0, 12288, 200000),
+                                               (nbd.ZERO, nbd.NO_HOLE, 266240, 8192),
+                                               (nbd.ZERO, 0, 300000, 300000)):
+            client.request(command, offset, length=length, flags=flags)
+            content[offset:offset + length] = bytes(length)
+        everywhere(disk, 0, content)
+
+
 def main() -> None:
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [part(on_devices, SIZE, (), totem=TOTEM),
+                       part(large_blocks, SIZE + 4096, (), totem=TOTEM),
                        *[part(a_node_gets_what_it_missed, 4 << 30, totem=TOTEM),
                          part(a_refill_leaves_no_copy, SIZE, totem=TOTEM),
                          part(the_log_leaves_room, 600 * MIB, (), totem=TOTEM)] * args.full])

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Faults of knet's links under load, played to the kernel's sockets and to AF_XDP."""
 
+import json
 import subprocess
 
 import netns
@@ -37,6 +38,13 @@ class Run(vsrun.Run):
 
     def total(self, name):
         return sum(self.figures(i)[name] for i in self.nodes)
+
+    def lowest_mtu(self):
+        """Of the paths between the nodes [bytes]; 0 until each has been searched."""
+        command = [f"{self.build}/apps/coronet/coronet", "status", "--json"]
+        return min(link.get("mtu", 0) for i in self.nodes
+                   for link in json.loads(self.cluster.run(i, command).stdout)["link"]
+                   if not link["local"])
 
     def end(self):
         self.finish()
@@ -83,8 +91,12 @@ def path_narrows(args):
     """The switch port of a node drops long packets, and no interface of a node shows it."""
     with Run(args, netns.Knet(crypto="openssl")) as run:
         run.begin()
+        # Long frames are fragmented before the first search too, which must not count.
+        vsrun.wait_for(lambda: run.lowest_mtu() > 1000, WAIT_S, "a path has not been searched")
+        before = run.total("knet.rx_reassembled")
         subprocess.run(["ip", "link", "set", "cnv2", "mtu", "1000"], check=True)
+        # The counters are published periodically, so they can lag behind the messages.
+        vsrun.wait_for(lambda: run.total("knet.rx_reassembled") > before, WAIT_S,
+                       "the frames that were under way have not come in fragments")
         run.go_on()
-        if run.total("knet.rx_reassembled") == 0:
-            raise vsrun.Failed("the frames that were under way have not come in fragments")
         return run.end()

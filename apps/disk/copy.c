@@ -22,7 +22,66 @@ static struct snapshot {
 	bool is_in_data; /**< the last chunk was not all zeros */
 } snapshot;
 
-static void put_range(struct cn_record record)
+/** Of a volume in a file. A device has its label instead. */
+static struct cn_witnesses witnesses;
+/**
+ * The end of this node's log when its volume became suspect; 0: not known yet. A replica applies
+ * only what is in its own log, so no later record can explain a difference.
+ */
+static uint64_t replay_end;
+
+static uint64_t hash_words(uint64_t sum, const uint64_t *words, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		sum = (sum + le64toh(words[i])) * 0x9E3779B97F4A7C15u;
+		sum ^= sum >> 29;
+		sum *= 0xBF58476D1CE4E5B9u;
+		sum ^= sum >> 32;
+	}
+	return sum;
+}
+
+static uint64_t hash_block(uint64_t offset)
+{
+	uint64_t words[CN_WITNESS_BLOCK_LEN / sizeof(uint64_t)] = {0};
+
+	/* What lies beyond the end counts as zeros, which it is once the volume has grown. */
+	(void)cn_volume_read(words, sizeof words, offset);
+	return hash_words(1, words, sizeof words / sizeof *words);
+}
+
+struct cn_stored_witnesses cn_copy_witnesses(void)
+{
+	return cn_settings.device == NULL ? cn_witness_store(&witnesses, hash_block)
+					  : (struct cn_stored_witnesses){0};
+}
+
+/** Takes a checkpoint while requests wait. The volume must be synced. */
+static void store_checkpoint(void)
+{
+	const struct cn_stored_witnesses stored = cn_copy_witnesses();
+
+	cn_volume_write_label(&cn_copy.applied);
+	cn_volume_sync_label();
+	cn_index_write(&cn_copy.applied, &stored);
+	cn_index_sync();
+}
+
+/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
+static void erase_copy(void)
+{
+	cn_freeze_lose_all();
+	cn_copy = (struct cn_copy){
+		.origin = CN_VOLUME_CHECKPOINTED, .n_restores = cn_copy.n_restores + 1};
+	cn_index_write(&cn_copy.applied, &(struct cn_stored_witnesses){0});
+	cn_index_sync();
+	cn_witness_record_erase(&witnesses);
+	cn_volume_resize(0);
+	cn_volume_resize(cn_copy_size());
+}
+
+/** @return the record, clipped to the volume */
+static struct cn_record put_range(struct cn_record record)
 {
 	const uint64_t size = cn_copy_size();
 
@@ -38,6 +97,7 @@ static void put_range(struct cn_record record)
 	}
 	cn_freeze_save(record.offset, record.len);
 	cn_volume_apply(&record);
+	return record;
 }
 
 /** The log or a snapshot has set the size. */
@@ -50,18 +110,65 @@ static void follow_size(void)
 	cn_copy.is_clipped = false;
 }
 
+/** Ends the suspicion once the replay has explained every difference. */
+static void clear_suspicion(void)
+{
+	if (cn_copy.origin == CN_VOLUME_SUSPECT && !cn_witness_has_suspect(&witnesses)) {
+		cn_index_set_replay_end(0);
+		cn_copy.origin = CN_VOLUME_CHECKPOINTED;
+	}
+}
+
+static bool is_past_replay(uint64_t index)
+{
+	return cn_copy.origin == CN_VOLUME_SUSPECT && replay_end != 0 && index > replay_end;
+}
+
+bool cn_copy_detect_outdated(const struct coronet_replica_status *status)
+{
+	if (cn_copy.origin != CN_VOLUME_SUSPECT) {
+		return false;
+	}
+	replay_end = replay_end != 0 ? replay_end : status->logged;
+	if (!is_past_replay(cn_copy.applied.index) && status->state != CORONET_REPLICA_READY &&
+		status->reason != CORONET_REASON_NOT_ADDED) {
+		return false;
+	}
+	/* The log grows from here on, and must not clear the suspects at another start. */
+	cn_index_set_replay_end(replay_end);
+	nbdkit_error("%s: the volume is older than `index`: it lacks writes, as if put back from a "
+		     "copy; the log or another node fills it again, and its clients wait. If no "
+		     "node has a current volume, adopt the best one as an image",
+		cn_settings.dir);
+	cn_copy = (struct cn_copy){
+		.origin = CN_VOLUME_OUTDATED, .n_restores = cn_copy.n_restores + 1};
+	return true;
+}
+
 enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 {
 	enum cn_record_verdict verdict = CN_RECORD_INVALID;
 	struct cn_record record = {0};
 
+	/* The volume is outdated. Until the poll ends, no record may hide that. */
+	if (is_past_replay(write->index)) {
+		cn_copy.applied.index = write->index;
+		return verdict;
+	}
+	/* Such a log begins with an empty disk, and the volume may even be another disk's. */
+	if (cn_copy.origin == CN_VOLUME_OUTDATED && cn_copy.applied.index == 0 &&
+		cn_volume_has_whole_log()) {
+		erase_copy();
+	}
 	if (cn_record_decode(write->data, write->len, &record)) {
 		verdict = cn_record_judge(&cn_copy.applied.state, &record, write->index);
 	}
 	if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_SIZE) {
 		follow_size();
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
-		put_range(record);
+		const struct cn_record written = put_range(record);
+
+		cn_witness_record_write(&witnesses, &written);
 		cn_staleness_note_write(write->index, record.offset, record.len);
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_CONNECT_EXCLUSIVE &&
 		   record.client == 0) {
@@ -72,11 +179,13 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 			cn_settings.dir, write->index, write->sender.node);
 	}
 	cn_copy.applied.index = write->index;
+	clear_suspicion();
 	/* A start does not trust data without a checkpoint. */
-	if (cn_copy.origin != CN_VOLUME_CHECKPOINTED && !cn_copy.is_clipped) {
+	if (cn_copy.origin != CN_VOLUME_CHECKPOINTED && cn_copy.origin != CN_VOLUME_SUSPECT &&
+		!cn_copy.is_clipped) {
 		cn_volume_sync();
-		cn_volume_write_checkpoint(&cn_copy.applied);
-		cn_volume_sync_checkpoint();
+		cn_witness_record_erase(&witnesses); /* an outdated volume's are still suspect */
+		store_checkpoint();
 		cn_copy.origin = CN_VOLUME_CHECKPOINTED;
 	}
 	return verdict;
@@ -86,7 +195,7 @@ static bool snapshot_begin(void *context)
 {
 	(void)context;
 	snapshot = (struct snapshot){.state = cn_copy.applied.state, .end = cn_copy_size()};
-	return !cn_copy.is_clipped;
+	return !cn_copy.is_clipped && !cn_copy_is_in_doubt();
 }
 
 /** Holes are left out. Finding one waits for a sync on ZFS, so only zeros prompt a search. */
@@ -121,7 +230,6 @@ static void snapshot_end(void *context)
 	(void)context;
 }
 
-/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
 static void restore_begin(void *context)
 {
 	(void)context;
@@ -131,13 +239,7 @@ static void restore_begin(void *context)
 	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
 		cn_volume_set_aside();
 	}
-	cn_freeze_lose_all();
-	cn_copy = (struct cn_copy){
-		.origin = CN_VOLUME_CHECKPOINTED, .n_restores = cn_copy.n_restores + 1};
-	cn_volume_write_checkpoint(&cn_copy.applied);
-	cn_volume_sync_checkpoint();
-	cn_volume_resize(0);
-	cn_volume_resize(cn_copy_size());
+	erase_copy();
 }
 
 static bool restore_chunk(void *context, const void *data, size_t len)
@@ -149,7 +251,8 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 		return false;
 	}
 	if (chunk.kind == CN_RECORD_EXTENT) {
-		put_range(chunk);
+		chunk = put_range(chunk);
+		cn_witness_record_chunk(&witnesses, &chunk);
 		return true;
 	}
 	if (chunk.kind != CN_RECORD_STATE || chunk.data == NULL || chunk.len != CN_DISK_STATE_LEN) {
@@ -168,23 +271,16 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 	const uint64_t offset = part <= size / PART_LEN ? part * PART_LEN : size;
 	const size_t len = size - offset < PART_LEN ? size - offset : PART_LEN;
 	uint64_t next = offset + len;
-	uint64_t sum = size;
 
 	(void)context;
-	if (cn_copy.is_clipped || !cn_volume_read(words, len, offset)) {
+	if (cn_copy.is_clipped || cn_copy_is_in_doubt() || !cn_volume_read(words, len, offset)) {
 		return false;
 	}
 	memset((uint8_t *)words + len, 0, PART_LEN - len);
-	for (size_t i = 0; i < PART_LEN / sizeof *words; i++) {
-		sum = (sum + le64toh(words[i])) * 0x9E3779B97F4A7C15u;
-		sum ^= sum >> 29;
-		sum *= 0xBF58476D1CE4E5B9u;
-		sum ^= sum >> 32;
-	}
 	if (cn_disk_is_zero(words, len)) {
 		next = cn_volume_next_data(next, size);
 	}
-	*ret = sum;
+	*ret = hash_words(size, words, PART_LEN / sizeof *words);
 	*ret_next = next < size ? next / PART_LEN : 0;
 	return true;
 }
@@ -199,7 +295,16 @@ void cn_copy_restored(uint64_t index)
 
 void cn_copy_open(struct coronet_replica_config *config)
 {
-	cn_copy.origin = cn_volume_open(&cn_copy.applied);
+	struct cn_index found;
+
+	cn_copy.origin = cn_volume_open(&found);
+	cn_copy.applied = found.checkpoint;
+	if (cn_copy.origin == CN_VOLUME_CHECKPOINTED && cn_settings.device == NULL) {
+		cn_witness_load(&witnesses, &found.witnesses, hash_block);
+		replay_end = found.replay_end;
+		cn_copy.origin = CN_VOLUME_SUSPECT;
+		clear_suspicion();
+	}
 	if (cn_settings.size < cn_copy.applied.state.first_size) {
 		cn_disk_exit(CN_EXIT_FAILED,
 			"the volume has another size, %" PRIu64
@@ -211,7 +316,6 @@ void cn_copy_open(struct coronet_replica_config *config)
 		cn_disk_exit(CN_EXIT_REFUSED, "an image cannot be adopted with upgrade=false");
 	}
 	config->own_state = true;
-	config->state_index = cn_copy.applied.index;
 	config->snapshot_begin = snapshot_begin;
 	config->snapshot_read = snapshot_read;
 	config->snapshot_end = snapshot_end;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #define LABEL_MAGIC "CORONETV"
@@ -19,7 +20,9 @@
 static struct label {
 	char magic[8];
 	uint64_t id, len;
+	uint8_t checkpoint[CN_CHECKPOINT_LEN];
 } label;
+_Static_assert(offsetof(struct label, checkpoint) == 24, "0.5.0 writes only what precedes it");
 
 static int device_fd;
 static int block_len;
@@ -54,13 +57,42 @@ uint64_t cn_device_len(void)
 	return le64toh(label.len);
 }
 
+static void write_label(void)
+{
+	cn_disk_require(pwrite(device_fd, &label, sizeof label, 0) == sizeof label,
+		"write the device's label");
+}
+
+/** Rewrites a constant part, so that it needs no lock. The whole sector goes to the device. */
+void cn_device_sync_label(void)
+{
+	char magic[] = LABEL_MAGIC;
+	const struct iovec part = {.iov_base = magic, .iov_len = sizeof label.magic};
+
+	cn_disk_require(pwritev2(device_fd, &part, 1, 0, RWF_DSYNC) == sizeof label.magic,
+		"sync the device's label");
+}
+
 void cn_device_set_len(uint64_t len)
 {
 	label.len = htole64(len);
-	cn_disk_require(fdatasync(device_fd) == 0 &&
-				pwrite(device_fd, &label, sizeof label, 0) == sizeof label &&
-				fdatasync(device_fd) == 0,
-		"write the device's label");
+	if (len == 0) {
+		memset(label.checkpoint, 0, sizeof label.checkpoint);
+	}
+	cn_disk_require(fdatasync(device_fd) == 0, "sync the volume");
+	write_label();
+	cn_device_sync_label();
+}
+
+struct cn_checkpoint cn_device_checkpoint(void)
+{
+	return cn_record_decode_checkpoint(label.checkpoint);
+}
+
+void cn_device_write_checkpoint(const struct cn_checkpoint *checkpoint)
+{
+	cn_record_encode_checkpoint(checkpoint, label.checkpoint);
+	write_label();
 }
 
 static void require_blank_device(void)

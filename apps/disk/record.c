@@ -10,6 +10,7 @@
 #define EXTENT_HEADER_LEN 16u
 
 _Static_assert(sizeof(struct cn_disk_state) == CN_DISK_STATE_LEN, "only words of 8 bytes");
+_Static_assert(sizeof(struct cn_checkpoint) == CN_CHECKPOINT_LEN, "only words of 8 bytes");
 
 /** Copies words between the host's byte order and the stored one, in either direction. */
 static void copy_words(void *to, const void *from, size_t len)
@@ -83,6 +84,19 @@ struct cn_disk_state cn_record_decode_state(const void *bytes)
 
 	copy_words(&state, bytes, sizeof state);
 	return state;
+}
+
+void cn_record_encode_checkpoint(const struct cn_checkpoint *checkpoint, void *ret)
+{
+	copy_words(ret, checkpoint, sizeof *checkpoint);
+}
+
+struct cn_checkpoint cn_record_decode_checkpoint(const void *bytes)
+{
+	struct cn_checkpoint checkpoint;
+
+	copy_words(&checkpoint, bytes, sizeof checkpoint);
+	return checkpoint;
 }
 
 static enum cn_record_verdict judge_size(

@@ -12,6 +12,7 @@
 
 #define CN_RECORD_HEADER_MAX 48u /**< [bytes] */
 #define CN_DISK_STATE_LEN    56u /**< encoded [bytes] */
+#define CN_CHECKPOINT_LEN    64u /**< encoded [bytes] */
 
 /** cn_record.client of a CONNECT that only fences, and takes the disk from nobody. */
 #define CN_RECORD_NO_CLIENT UINT64_MAX
@@ -47,6 +48,12 @@ struct cn_disk_state {
 	uint64_t is_exclusive;     /**< `first_client` has connected exclusively */
 };
 
+/** A place in the log, and the state there. */
+struct cn_checkpoint {
+	uint64_t index; /**< of the last record; 0: none */
+	struct cn_disk_state state;
+};
+
 enum cn_record_verdict {
 	CN_RECORD_ACCEPTED,
 	CN_RECORD_FENCED,     /**< it may be sent again if its client still waits */
@@ -76,6 +83,12 @@ void cn_record_encode_state(const struct cn_disk_state *state, void *ret);
 
 /** @return the state in CN_DISK_STATE_LEN bytes @role any */
 struct cn_disk_state cn_record_decode_state(const void *bytes);
+
+/** Writes CN_CHECKPOINT_LEN bytes. @role any */
+void cn_record_encode_checkpoint(const struct cn_checkpoint *checkpoint, void *ret);
+
+/** @return the checkpoint in CN_CHECKPOINT_LEN bytes @role any */
+struct cn_checkpoint cn_record_decode_checkpoint(const void *bytes);
 
 /** True if the record's range lies within a disk of this size. */
 static inline bool cn_record_fits(const struct cn_record *record, uint64_t size)

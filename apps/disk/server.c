@@ -111,7 +111,7 @@ static int settle_size(void)
 	bool is_due = cn_settings.size > logged;
 	int fd = -1;
 
-	cn_nbd_server.is_ready = status.state == CORONET_REPLICA_READY;
+	cn_nbd_server.is_ready = status.state == CORONET_REPLICA_READY && !cn_copy_is_in_doubt();
 	if (logged == 0) {
 		const enum cn_upgrade upgrade = cn_upgrade_poll(&status, &fd);
 
@@ -156,6 +156,52 @@ static void terminate(void)
 	nbdkit_shutdown();
 }
 
+static coronet_group_t join_group(const char *name)
+{
+	coronet_group_t group = 0;
+	cs_error_t err = coronet_join(name, &group);
+
+	for (int i = 0; i < JOIN_TRIES && err == CS_ERR_TRY_AGAIN; i++) {
+		(void)poll(NULL, 0, POLL_TIMEOUT_MS);
+		err = coronet_join(name, &group);
+	}
+	if (err != CS_OK) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot join the group; does coronetd run?: %s",
+			cs_strerror(err));
+	}
+	return group;
+}
+
+static void start_replica(void)
+{
+	replica_config.state_index = cn_copy.applied.index;
+	cn_nbd_server.group = join_group(cn_settings.group);
+	if (cn_settings.upgrade && cn_copy.applied.state.size == 0) {
+		/* Early, so that the other voters wait for this one. Each poll tries again. */
+		(void)cn_upgrade_join();
+	}
+	if (coronet_replicate(cn_nbd_server.group, &replica_config) != CS_OK) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot become a replica: %s",
+			coronet_replica_explain(cn_nbd_server.group));
+	}
+	/* A start may trim the log before the first checkpoint. */
+	(void)coronet_replica_retain(cn_nbd_server.group, cn_volume_data_len());
+}
+
+/** No request is open then, since a suspect volume admits no client. @return true if it did */
+static bool restart_if_outdated(void)
+{
+	const struct coronet_replica_status status = checked_status();
+
+	if (!cn_copy_detect_outdated(&status)) {
+		return false;
+	}
+	cn_upgrade_leave();
+	(void)coronet_leave(cn_nbd_server.group);
+	start_replica();
+	return true;
+}
+
 static void *poll_replica(void *arg)
 {
 	struct pollfd fds[] = {{.events = POLLIN}, {.events = POLLIN}};
@@ -171,6 +217,9 @@ static void *poll_replica(void *arg)
 			cn_disk_exit(CN_EXIT_FAILED, "the replica has ended: %s",
 				coronet_replica_explain(cn_nbd_server.group));
 		}
+		if (restart_if_outdated()) {
+			(void)coronet_fd(cn_nbd_server.group, &fds[0].fd);
+		}
 		fds[1].fd = settle_size();
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		pthread_cond_broadcast(&cn_nbd_server.polled);
@@ -181,6 +230,45 @@ static void *poll_replica(void *arg)
 	return arg;
 }
 
+/** Calls a function that waits for the disk, and lets requests go on meanwhile. */
+static void call_unlocked(void (*function)(void))
+{
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	function();
+	pthread_mutex_lock(&cn_nbd_server.lock);
+}
+
+/**
+ * Volume, label and `index` become durable in this order, and only then may the log go. So a power
+ * failure cannot make a volume look older than `index`. A restore voids the remaining steps.
+ *
+ * @param stored the copy at the last checkpoint; updated
+ */
+static void take_checkpoint(struct cn_copy *stored)
+{
+	const struct cn_copy synced = cn_copy;
+	const struct cn_stored_witnesses evidence = cn_copy_witnesses();
+	const bool is_due = !synced.is_clipped && !cn_copy_is_in_doubt() &&
+			    (synced.applied.index != stored->applied.index ||
+				    synced.n_restores != stored->n_restores);
+
+	call_unlocked(cn_volume_sync);
+	(void)coronet_replica_retain(cn_nbd_server.group, cn_volume_data_len()); /* cannot fail */
+	if (is_due && cn_copy.n_restores == synced.n_restores) {
+		cn_volume_write_label(&synced.applied);
+		call_unlocked(cn_volume_sync_label);
+	}
+	if (is_due && cn_copy.n_restores == synced.n_restores) {
+		cn_index_write(&synced.applied, &evidence);
+		*stored = synced;
+		call_unlocked(cn_index_sync);
+	}
+	/* At once: a log that outgrows its spare segments has to make and delete files. */
+	if (cn_copy.n_restores == stored->n_restores) {
+		(void)coronet_replica_stored(cn_nbd_server.group, stored->applied.index);
+	}
+}
+
 /** Syncs the volume once a second, so that the replica can trim its log. */
 static void *take_checkpoints(void *arg)
 {
@@ -188,48 +276,13 @@ static void *take_checkpoints(void *arg)
 
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	while (is_running) {
-		const struct cn_copy synced = cn_copy;
-
-		pthread_mutex_unlock(&cn_nbd_server.lock);
-		cn_volume_sync();
-		pthread_mutex_lock(&cn_nbd_server.lock);
-		(void)coronet_replica_retain(
-			cn_nbd_server.group, cn_volume_data_len()); /* cannot fail */
-		if (cn_copy.n_restores == synced.n_restores && !synced.is_clipped &&
-			(synced.applied.index != stored.applied.index ||
-				synced.n_restores != stored.n_restores)) {
-			cn_volume_write_checkpoint(&synced.applied);
-			stored = synced;
-		}
-		pthread_mutex_unlock(&cn_nbd_server.lock);
-		cn_volume_sync_checkpoint();
-		pthread_mutex_lock(&cn_nbd_server.lock);
-		/* At once: a log that outgrows its spare segments has to make and delete files. */
-		if (cn_copy.n_restores == stored.n_restores) {
-			(void)coronet_replica_stored(cn_nbd_server.group, stored.applied.index);
-		}
+		take_checkpoint(&stored);
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		sleep(1);
 		pthread_mutex_lock(&cn_nbd_server.lock);
 	}
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	return arg;
-}
-
-static coronet_group_t join_group(const char *name)
-{
-	coronet_group_t group = 0;
-	cs_error_t err = coronet_join(name, &group);
-
-	for (int i = 0; i < JOIN_TRIES && err == CS_ERR_TRY_AGAIN; i++) {
-		(void)poll(NULL, 0, POLL_TIMEOUT_MS);
-		err = coronet_join(name, &group);
-	}
-	if (err != CS_OK) {
-		cn_disk_exit(CN_EXIT_FAILED, "cannot join the group; does coronetd run?: %s",
-			cs_strerror(err));
-	}
-	return group;
 }
 
 int cn_nbd_server_prepare(void)
@@ -252,20 +305,10 @@ int cn_nbd_server_start(void)
 	replica_config.done = write_done;
 	replica_config.readable = readable;
 	replica_config.restore_end = restore_end;
-	cn_nbd_server.group = join_group(cn_settings.group);
-	if (cn_settings.upgrade && cn_copy.applied.state.size == 0) {
-		/* Early, so that the other voters wait for this one. Each poll tries again. */
-		(void)cn_upgrade_join();
-	}
-	if (coronet_replicate(cn_nbd_server.group, &replica_config) != CS_OK) {
-		cn_disk_exit(CN_EXIT_FAILED, "cannot become a replica: %s",
-			coronet_replica_explain(cn_nbd_server.group));
-	}
+	start_replica();
 	if (getentropy(&server_id, sizeof server_id) != 0) {
 		cn_disk_exit(CN_EXIT_FAILED, "the kernel gives no random numbers");
 	}
-	/* A start may trim the log before the first checkpoint. */
-	(void)coronet_replica_retain(cn_nbd_server.group, cn_volume_data_len());
 	(void)signal(SIGTERM, note_termination);
 	is_running = true;
 	if (pthread_create(&poller, NULL, poll_replica, NULL) != 0 ||

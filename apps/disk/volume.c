@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The files `volume` and `index`; see volume.h. */
+/* The volume's file or device; see volume.h. */
 #include "apps/disk/volume.h"
 
 #include "apps/disk/device.h"
 
 #include <dirent.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,13 +20,7 @@
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 
-/** The file `index`. That of 0.3.0 ends after the first field. */
-struct stored_checkpoint {
-	uint64_t index; /**< little-endian */
-	uint8_t state[CN_DISK_STATE_LEN];
-};
-
-static int dir_fd, volume_fd, index_fd;
+static int dir_fd, volume_fd;
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
@@ -43,13 +36,13 @@ static uint64_t place_of(uint64_t offset)
 	return is_device() ? CN_DEVICE_START + offset : offset;
 }
 
-static void write_all(int fd, const void *data, size_t len, uint64_t offset)
+static void write_all(const void *data, size_t len, uint64_t offset)
 {
 	for (size_t done = 0; done < len;) {
-		const ssize_t n = pwrite(
-			fd, (const uint8_t *)data + done, len - done, (off_t)(offset + done));
+		const ssize_t n = pwrite(volume_fd, (const uint8_t *)data + done, len - done,
+			(off_t)place_of(offset + done));
 
-		cn_disk_require(n > 0, fd == volume_fd ? "write the volume" : "write the index");
+		cn_disk_require(n > 0, "write the volume");
 		done += (size_t)n;
 	}
 }
@@ -95,7 +88,7 @@ static void overwrite_nonzero(uint64_t offset, uint64_t end)
 	static uint8_t zeros[ZEROS_LEN];
 
 	for (size_t n; (n = find_nonzero(&offset, end)) != 0; offset += n) {
-		write_all(volume_fd, zeros, n, place_of(offset));
+		write_all(zeros, n, offset);
 	}
 }
 
@@ -126,7 +119,7 @@ void cn_volume_apply(const struct cn_record *record)
 	int error;
 
 	if (record->data != NULL || record->len == 0) {
-		write_all(volume_fd, record->data, record->len, place_of(record->offset));
+		write_all(record->data, record->len, record->offset);
 		return;
 	}
 	if (is_device() && record->kind == CN_RECORD_ALLOCATE) {
@@ -191,25 +184,25 @@ void cn_volume_sync(void)
 	if (fstatat(dir_fd, "volume", &named, 0) == 0 ? named.st_ino != opened.st_ino
 						      : errno == ENOENT) {
 		/* The checkpoint must not vouch for a file that has taken the volume's place. */
-		cn_disk_require(
-			ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0, "write the index");
+		cn_index_clear();
 		cn_disk_exit(CN_EXIT_FAILED, "the volume was deleted or replaced while in use; "
 					     "start nbdkit again, and the other nodes fill it");
 	}
 	pthread_mutex_unlock(&name_lock);
 }
 
-void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint)
+void cn_volume_write_label(const struct cn_checkpoint *checkpoint)
 {
-	struct stored_checkpoint stored = {.index = htole64(checkpoint->index)};
-
-	cn_record_encode_state(&checkpoint->state, stored.state);
-	write_all(index_fd, &stored, sizeof stored, 0); /* one sector, so it cannot tear */
+	if (is_device()) {
+		cn_device_write_checkpoint(checkpoint);
+	}
 }
 
-void cn_volume_sync_checkpoint(void)
+void cn_volume_sync_label(void)
 {
-	cn_disk_require(fdatasync(index_fd) == 0, "sync the index");
+	if (is_device()) {
+		cn_device_sync_label();
+	}
 }
 
 void cn_volume_refuse_image(void)
@@ -252,6 +245,11 @@ static bool replica_has(const char *prefix)
 	}
 	(void)closedir(dir);
 	return found;
+}
+
+bool cn_volume_has_whole_log(void)
+{
+	return !replica_has("snapshot-");
 }
 
 uint64_t cn_volume_data_len(void)
@@ -331,11 +329,36 @@ static uint64_t open_volume(void)
 	return (uint64_t)st.st_size;
 }
 
-enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
+/** Resumes from the older of the device's checkpoint and the directory's. */
+static enum cn_volume_origin resume_device(struct cn_index *index)
 {
-	struct stored_checkpoint stored = {0};
+	const struct cn_checkpoint labelled = cn_device_checkpoint();
+	const uint64_t logged_size = index->checkpoint.state.size;
+
+	if (index->form == CN_INDEX_VERIFIABLE && labelled.index < index->checkpoint.index) {
+		/* The disk may have grown since. */
+		check_length(
+			cn_device_len() > logged_size ? cn_device_len() : logged_size, logged_size);
+		nbdkit_error("%s: device=%s is older than `index`: it has write %" PRIu64
+			     " of %" PRIu64 ", as if put back from a snapshot; the log or another "
+			     "node brings it up to date, and its clients wait",
+			cn_settings.dir, cn_settings.device, labelled.index,
+			index->checkpoint.index);
+		index->checkpoint = labelled;
+		return CN_VOLUME_OUTDATED;
+	}
+	check_length(cn_device_len(), logged_size);
+	/* A later label would not be true during the replay, which writes older data again. */
+	if (labelled.index != index->checkpoint.index) {
+		cn_device_write_checkpoint(&index->checkpoint);
+		cn_device_sync_label();
+	}
+	return CN_VOLUME_CHECKPOINTED;
+}
+
+enum cn_volume_origin cn_volume_open(struct cn_index *ret)
+{
 	uint64_t offset = 0;
-	ssize_t index_len;
 	uint64_t len;
 
 	dir_fd = open(cn_settings.dir, O_DIRECTORY | O_CLOEXEC);
@@ -343,24 +366,25 @@ enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
 	if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
 		cn_disk_exit(CN_EXIT_FAILED, "another process uses it; stop that one first");
 	}
-	index_fd = open_in_dir("index");
+	*ret = cn_index_open(dir_fd);
 	len = open_volume();
-	index_len = pread(index_fd, &stored, sizeof stored, 0);
-	cn_disk_require(index_len >= 0 && fsync(dir_fd) == 0, "open the volume");
-	*ret = (struct cn_checkpoint){le64toh(stored.index), cn_record_decode_state(stored.state)};
-	/* A checkpoint at index 0 is that of an unfinished restore, whose data is worthless. */
-	if (len != 0 && (ret->index != 0 || index_len == 0)) {
-		check_length(len, ret->state.size);
+	cn_disk_require(fsync(dir_fd) == 0, "open the volume");
+	if (len != 0 && ret->checkpoint.index != 0 && is_device()) {
+		return resume_device(ret);
 	}
-	if (len != 0 && ret->index != 0) {
+	/* A checkpoint at index 0 is that of an unfinished restore, whose data is worthless. */
+	if (len != 0 && (ret->checkpoint.index != 0 || ret->form == CN_INDEX_EMPTY)) {
+		check_length(len, ret->checkpoint.state.size);
+	}
+	if (len != 0 && ret->checkpoint.index != 0) {
 		return CN_VOLUME_CHECKPOINTED;
 	}
-	*ret = (struct cn_checkpoint){0};
-	if (index_len == 0 && find_nonzero(&offset, len) != 0) {
+	*ret = (struct cn_index){.form = ret->form};
+	if (ret->form == CN_INDEX_EMPTY && find_nonzero(&offset, len) != 0) {
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}
-		if (replica_has("snapshot-")) {
+		if (!cn_volume_has_whole_log()) {
 			return CN_VOLUME_UNKNOWN;
 		}
 		if (!replica_has("segment-")) {
@@ -370,12 +394,12 @@ enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
 		cn_volume_set_aside(); /* the log begins with an empty disk */
 	}
 	is_new = len == 0;
-	if (index_len != 0) {
+	if (ret->form != CN_INDEX_EMPTY) {
 		cn_volume_resize(0);
 	}
-	cn_disk_require(fsync(volume_fd) == 0 && ftruncate(index_fd, 0) == 0 &&
-				fsync(index_fd) == 0 && fsync(dir_fd) == 0,
-		"create the volume");
+	cn_disk_require(fsync(volume_fd) == 0, "create the volume");
+	cn_index_clear();
+	cn_disk_require(fsync(dir_fd) == 0, "create the volume");
 	cn_volume_resize(cn_settings.size);
 	return CN_VOLUME_EMPTY;
 }

@@ -1,31 +1,36 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * This node's copy of the disk: the raw image `volume` or a block device, and the file `index` with
- * the checkpoint up to which that image is synced. Records can be applied twice, so the image may
- * be further. A call that cannot write ends the node.
+ * This node's copy of the disk: the raw image `volume` or a block device. It is synced up to the
+ * checkpoint in the file `index`. Records can be applied twice, so the image may be further.
+ * A call that cannot write ends the node.
  */
 #ifndef CN_DISK_VOLUME_H
 #define CN_DISK_VOLUME_H
 
-#include "apps/disk/record.h"
-#include "apps/disk/settings.h"
-
-struct cn_checkpoint {
-	uint64_t index; /**< of the last record; 0: none */
-	struct cn_disk_state state;
-};
+#include "apps/disk/index.h"
 
 /** What a start has found in the volume. */
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,
 	CN_VOLUME_CHECKPOINTED,
-	CN_VOLUME_UNKNOWN, /**< data without a checkpoint: an adopted image, unless a restore
-			      follows */
-	CN_VOLUME_IMAGE,   /**< the user's data, which only a group that begins here may have */
+	CN_VOLUME_UNKNOWN,  /**< data without a checkpoint: an adopted image, unless a restore
+			       follows */
+	CN_VOLUME_IMAGE,    /**< the user's data, which only a group that begins here may have */
+	CN_VOLUME_SUSPECT,  /**< a file that differs from its checkpoint: it is ahead, or older */
+	CN_VOLUME_OUTDATED, /**< older than `index`, and not changed since that was noticed */
 };
 
-/** Locks the directory, and opens, makes or refuses the volume. @return its origin @role owner */
-enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret);
+/**
+ * Locks the directory, and opens, makes or refuses the volume.
+ *
+ * @param ret what `index` has, with the checkpoint from which to resume
+ * @return its origin; the caller finds out whether a file is suspect
+ * @role owner
+ */
+enum cn_volume_origin cn_volume_open(struct cn_index *ret);
+
+/** @return true if the replica's log alone gives the disk's content @role any */
+bool cn_volume_has_whole_log(void);
 
 /** Ends the node with the steps for adopting an image. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_image(void);
@@ -63,10 +68,10 @@ uint64_t cn_volume_data_len(void);
 /** Syncs the image, and ends the node if the file was deleted or replaced. @role any */
 void cn_volume_sync(void);
 
-/** The image must be synced up to there. @role owner */
-void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint);
+/** Labels a device, which must be synced up to the checkpoint. A file has no label. @role owner */
+void cn_volume_write_label(const struct cn_checkpoint *checkpoint);
 
-/** Makes the last checkpoint survive a power failure. @role any */
-void cn_volume_sync_checkpoint(void);
+/** Makes that label survive a power failure. @role any */
+void cn_volume_sync_label(void);
 
 #endif

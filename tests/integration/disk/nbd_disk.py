@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import pathlib
 import shutil
 import subprocess
 
@@ -38,6 +39,11 @@ class Disk:
 
     def dir(self, node):
         return os.path.join(self.folder, f"disk{node}")
+
+    def file(self, node, name):
+        """A path in the node's directory, also if the node has mounted a file system there."""
+        root = f"/proc/{self.cluster.nodes[node].holder.pid}/root"
+        return pathlib.Path(root + self.dir(node), name)
 
     def socket(self, node):
         return os.path.join(self.cluster.dir, f"nbd{node}")

@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A volume of the replicated disk is put back from an old copy, while the rest of its directory
+stays. Its node must never serve the old data, and no crash may look like that."""
+
+import concurrent.futures
+import contextlib
+import fcntl
+import os
+import pathlib
+import random
+import signal
+import struct
+import time
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect, expect_safe
+from ledger import EXT4_IOC_SHUTDOWN, LOOP_MAJOR, NOLOGFLUSH
+from nbd_disk import NODES, connect, everywhere, part
+from volumes import MIB, Volumes
+
+SIZE = 8 * MIB
+TOTEM = {"token": 3000, "token_coefficient": 0}
+
+
+def old_copies(volumes, *nodes):
+    """Starts the disk. Returns copies of these nodes' volumes, which then miss a write."""
+    volumes.disk.start(*NODES)
+    volumes.write(3, 0, 4 * MIB)
+    volumes.verify()
+    copies = volumes.copy(*nodes)
+    volumes.write(3, MIB, 2 * MIB)
+    return copies
+
+
+def the_log_repairs_them(disk, _args):
+    """Node 1 has a file, and node 2 a device."""
+    with Volumes(disk, [2]) as volumes:
+        copies = old_copies(volumes, 1, 2)
+        volumes.stop(1, 2)
+        volumes.put_back(copies)
+        disk.start(1, 2)
+        volumes.verify()
+        volumes.expect_alarms(1, 1, 0)
+
+
+def a_peer_fills_them(disk, args):
+    """The logs no longer reach back. With --full the same copies come back after the refill."""
+    with Volumes(disk, [2]) as volumes:
+        copies = old_copies(volumes, 1, 2)
+        volumes.trim_logs()
+        for turn in range(1, 3 if args.full else 2):
+            volumes.stop(1, 2)
+            volumes.put_back(copies)
+            disk.start(1, 2)
+            volumes.verify()
+            volumes.expect_alarms(turn, turn, 0)
+
+
+def later_writes_do_not_hide_it(disk, _args):
+    """While node 1 is away, a client overwrites both ends of the write that its copy lacks."""
+    with Volumes(disk) as volumes:
+        disk.start(*NODES)
+        volumes.verify()
+        copies = volumes.copy(1)
+        volumes.write(2, 0, 65536)
+        volumes.stop(1)
+        volumes.put_back(copies)
+        volumes.write(2, 0, 4096)
+        volumes.write(2, 61440, 4096)
+        disk.start(1)
+        volumes.verify()
+        volumes.expect_alarms(1, 0, 0)
+
+
+def another_disks_image(disk, _args):
+    """It has data where the log has never written."""
+    with Volumes(disk) as volumes:
+        old_copies(volumes)
+        volumes.stop(1)
+        volumes.put_back({1: os.urandom(SIZE)})
+        disk.start(1)
+        volumes.verify()
+
+
+def a_device_from_before_the_disk_grew(disk, _args):
+    with Volumes(disk, [2]) as volumes:
+        disk.start(*NODES)
+        volumes.write(3, 0, MIB)
+        volumes.stop(2)
+        copies = volumes.copy(2)
+        disk.parameters[2] += [f"size={2 * SIZE}", "grow=true"]
+        disk.start(2)
+        vsrun.wait_for(lambda: all(connect(disk, n).size == 2 * SIZE for n in (1, 3)), 60,
+                       "the disk does not grow")
+        volumes.content += bytes(SIZE)
+        volumes.write(3, SIZE, MIB)
+        volumes.stop(2)
+        volumes.put_back(copies)
+        disk.parameters[2].remove("grow=true")
+        disk.start(2)
+        volumes.verify()
+        volumes.expect_alarms(0, 1, 0)
+
+
+def three_old_volumes_lose_nothing(disk, _args):
+    """They wait, also after a restart, until one node has its current volume again."""
+    with Volumes(disk, [2]) as volumes:
+        copies = old_copies(volumes, *NODES)
+        volumes.trim_logs()
+        volumes.stop(*NODES)
+        current = volumes.copy(1)
+        volumes.put_back(copies)
+        for turn in 1, 2:
+            disk.start(*NODES)
+            clients = [connect(disk, node, b"readonly") for node in NODES]
+            for client in clients:
+                client.send(nbd.READ, length=512)
+            vsrun.wait_for(lambda t=turn: volumes.alarms() == [t] * 3, 60, "no alarm")
+            time.sleep(2)  # for an answer or an erasure, which must not come
+            for client in clients:
+                client.socket.setblocking(False)
+                with contextlib.suppress(BlockingIOError):
+                    expect_safe(False, f"a read is answered: {client.socket.recv(16)}")
+            disk.kill_servers(*NODES)
+            expect_safe(volumes.copy(*NODES) == copies, "a volume has changed")
+        volumes.put_back(current)
+        disk.start(*NODES)
+        volumes.verify()
+
+
+def write_until_lost(client, seed):
+    """Keeps changing a few blocks, so that the volumes are ahead of their witnesses."""
+    rng = random.Random(seed)
+    with contextlib.suppress(ConnectionError):
+        while True:
+            offset, length = rng.randrange(MIB // 4), rng.choice((1, 512, 4096, 20000))
+            if rng.random() < 0.1:
+                client.request(rng.choice((nbd.TRIM, nbd.ZERO)), offset, length=length)
+            else:
+                client.write(offset, rng.randbytes(length))
+            time.sleep(0.001)
+
+
+def crashes(volumes, args, crash, rounds):
+    """All nodes crash under load: by turns after a new checkpoint, and soon after their start."""
+    disk, rng = volumes.disk, random.Random(args.seed)
+    disk.start(*NODES)
+    for turn in range(rounds):
+        client = connect(disk, NODES[turn % 3])
+        client.write(MIB, b"%8d" % turn)
+        before = volumes.checkpoint(1)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            job = pool.submit(write_until_lost, client, rng.random())
+            try:
+                if turn % 2 == 0:
+                    vsrun.wait_for(lambda b=before: volumes.checkpoint(1) != b, 60, "no checkpoint")
+                time.sleep(rng.uniform(0, 1.1 if args.full else 0.2))
+            finally:
+                crash()
+        job.result()
+        disk.start(*NODES)
+        everywhere(disk, MIB, b"%8d" % turn)
+        volumes.expect_alarms(0, 0, 0)
+    disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check", "--timeout=60",
+                         "disk"])
+    return f"{rounds} times"
+
+
+def kills_raise_no_alarm(disk, args):
+    with Volumes(disk, [2]) as volumes:
+        return crashes(volumes, args, lambda: disk.kill_servers(*NODES), 20 if args.full else 2)
+
+
+def power_failures_raise_no_alarm(disk, args):
+    """Each directory is an ext4 of its own. Node 2's device loses its page cache."""
+    def mount(node):
+        disk.cluster.run(node, ["mount", "-o", "loop,commit=600", "/dev/shm/disk", disk.dir(node)])
+
+    def is_stopped(server):
+        states = pathlib.Path(f"/proc/{server.pid}/task").glob("*/stat")
+        return all(file.read_text().rsplit(") ", 1)[1][0] == "T" for file in states)
+
+    def cut_power():
+        for server in disk.servers.values():
+            server.send_signal(signal.SIGSTOP)
+        vsrun.wait_for(lambda: all(map(is_stopped, disk.servers.values())), 60, "nbdkit goes on")
+        durable = volumes.backing(2).read_bytes()
+        for node in NODES:
+            fd = os.open(disk.file(node, "."), os.O_RDONLY)
+            expect(os.major(os.fstat(fd).st_dev) == LOOP_MAJOR, "it is not the test's file system")
+            fcntl.ioctl(fd, EXT4_IOC_SHUTDOWN, struct.pack("=I", NOLOGFLUSH))
+            os.close(fd)
+        disk.kill_servers(*NODES)
+        volumes.put_back({2: durable})
+        for node in NODES:
+            disk.cluster.run(node, ["umount", disk.dir(node)])
+            mount(node)
+
+    with Volumes(disk, [2]) as volumes:
+        for node in NODES:
+            os.mkdir(disk.dir(node))
+            disk.cluster.run(node, ["mkfs.ext4", "-q", "-b4096", "-m0", "/dev/shm/disk", "1G"])
+            mount(node)
+        return crashes(volumes, args, cut_power, 20 if args.full else 1)
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    short = [the_log_repairs_them, later_writes_do_not_hide_it, kills_raise_no_alarm,
+             power_failures_raise_no_alarm]
+    long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
+            three_old_volumes_lose_nothing]
+    vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
+                       for function in short + long * args.full])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The replicated disk's files and devices pass between today's plugin and those of the releases,
+in both directions, and none is refilled. test_disk_edges.py has the plugin of 0.3.0."""
+
+import glob
+import os
+import subprocess
+
+import harness
+import vsrun
+from checks import expect_safe
+from nbd_disk import NODES, part
+from volumes import MIB, Volumes
+
+SIZE = 8 * MIB
+TOTEM = {"token": 3000, "token_coefficient": 0}
+MARK = b"only in this volume"
+
+
+def plugin_of(commit, disk, args):
+    """Builds it from the git history, with today's library."""
+    folder = os.path.join(disk.cluster.dir, commit)
+    archive = subprocess.run(["git", "-C", harness.ROOT, "archive", commit, "apps/disk"],
+                             capture_output=True, check=False)
+    if archive.returncode != 0:
+        raise vsrun.NotRun(f"commit {commit} is not in the git history; use a full clone")
+    os.mkdir(folder)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+    subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f"-I{folder}",
+                    f"-I{harness.ROOT}/ipc-shm/include", *glob.glob(f"{folder}/apps/disk/*.c"),
+                    "-o", f"{folder}/plugin.so", f"-L{args.build}/ipc-shm/lib/coronet",
+                    "-lcoronet"], check=True)
+    return f"{folder}/plugin.so"
+
+
+def there_and_back(disk, args, commit, on_devices):
+    """Each plugin overwrites what the other has written. A mark in each volume, of which the log
+    knows nothing, would not survive a refill. In the end the first copies are put back."""
+    old = plugin_of(commit, disk, args)
+    marks = {1: SIZE - MIB, **dict.fromkeys(on_devices, SIZE)}
+    with Volumes(disk, on_devices) as volumes:
+        del volumes.content[SIZE - MIB:]
+        copies = {}
+        for plugin in [*[old] * args.full, disk.plugin, old, disk.plugin]:
+            disk.plugins = dict.fromkeys(NODES, plugin)
+            disk.start(*NODES)
+            volumes.verify()
+            volumes.write(3, 0, MIB)
+            volumes.stop(*NODES)
+            if not copies:
+                copies = volumes.copy(*marks)
+                for node, offset in marks.items():
+                    with volumes.paths[node].open("r+b") as f:
+                        os.pwrite(f.fileno(), MARK, offset)
+        volumes.expect_alarms(0, 0, 0)
+        for node, data in volumes.copy(*marks).items():
+            expect_safe(data.startswith(MARK, marks[node]), f"node {node} was refilled")
+        volumes.put_back(copies)
+        disk.start(*NODES)
+        volumes.verify()
+        volumes.expect_alarms(1, len(on_devices), 0)
+
+
+def release_0_5_0(disk, args):
+    there_and_back(disk, args, "74fd4c23", [2])
+
+
+def release_0_4_0(disk, args):
+    there_and_back(disk, args, "0c802306", [])
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
+                       for function in (release_0_5_0, *[release_0_4_0] * args.full)])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The volumes of the replicated disk, in files and on devices: copying them, and putting them
+back behind a node's back."""
+
+import contextlib
+import os
+import pathlib
+
+import harness  # noqa: F401
+import vsrun
+from checks import expect
+from nbd_disk import NODES, connect, everywhere, loop_device
+
+MIB = 1 << 20
+ALARM = "is older than `index`"
+
+
+class Volumes(contextlib.ExitStack):
+    """Gives some nodes of a disk a device, and knows the disk's content."""
+
+    def __init__(self, disk, on_devices=()):
+        super().__init__()
+        self.disk, self.content = disk, bytearray(disk.size)
+        self.paths = {node: disk.file(node, "volume") for node in NODES}
+        for node in on_devices:
+            name = self.enter_context(loop_device(self.backing(node), 2 * disk.size + MIB))
+            self.paths[node], disk.parameters[node] = pathlib.Path(name), [f"device={name}"]
+
+    def backing(self, node):
+        """The file behind a node's device. It lacks what is only in the device's page cache."""
+        return pathlib.Path(self.disk.cluster.dir, f"device{node}")
+
+    def write(self, node, offset, length, times=1):
+        client, data = connect(self.disk, node), os.urandom(length)
+        for _ in range(times):
+            client.write(offset, data)
+        self.content[offset:offset + length] = data
+
+    def verify(self):
+        everywhere(self.disk, 0, self.content)
+
+    def checkpoint(self, node):
+        return int.from_bytes(self.disk.file(node, "index").read_bytes()[:8], "little")
+
+    def stop(self, *nodes):
+        """Kills these nodes' servers, once their checkpoints have all writes so far."""
+        def is_stored(node):
+            # The second checkpoint from now has begun after now; each connection logs a fence.
+            seen[node].add(self.checkpoint(node))
+            return len(seen[node]) > 2
+
+        self.verify()
+        seen = {node: set() for node in nodes}
+        vsrun.wait_for(lambda: connect(self.disk, nodes[0]) and all([is_stored(n) for n in nodes]),
+                       60, "no checkpoint is taken")
+        self.disk.kill_servers(*nodes)
+
+    def copy(self, *nodes):
+        return {node: self.paths[node].read_bytes() for node in nodes}
+
+    def put_back(self, copies):
+        """In place, as `cp` and `dd` do."""
+        for node, data in copies.items():
+            self.paths[node].write_bytes(data)
+
+    def trim_logs(self):
+        """Writes until no node that runs has the beginning of its log."""
+        def is_trimmed():
+            self.write(min(self.disk.servers), 0, MIB, times=8)
+            return not any(list(self.disk.file(node, "replica").glob("segment-*0000001"))
+                           for node in self.disk.servers)
+
+        vsrun.wait_for(is_trimmed, 120, "the logs are not trimmed")
+
+    def alarms(self):
+        return [self.disk.errors(node).count(ALARM) for node in NODES]
+
+    def expect_alarms(self, *counts):
+        """How often each node has logged that its volume is outdated."""
+        expect(self.alarms() == list(counts), f"alarms: {self.alarms()}, expected {counts}")

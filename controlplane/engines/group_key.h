@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The shared key that records a durable group (status/group_registry.h). A key's alphabet is small,
+ * The shared key that records a durable group (host/group_recorder.h). A key's alphabet is small,
  * so the key has a hash of the name. The value is a string: the voters' ids with commas between
  * them, a space, and the name as the status shows it.
  */

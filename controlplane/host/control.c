@@ -127,7 +127,8 @@ static void publish_status(struct cn_control *c)
 	cn_recent_look(&c->recent, c->report.counters, counters, c->report.ipc, c->now);
 	cn_status_collect(&c->report, c->now, &c->collected);
 	cn_replica_collect(c->report.engines, &c->collected);
-	cn_group_registry_update(&c->group_registry, c->report.keys, &c->collected);
+	cn_group_recorder_update(&c->group_recorder, c->report.keys, &c->collected,
+		cn_group_registry_update(&c->group_registry, c->report.keys, &c->collected));
 	if (c->report.links != NULL) {
 		cn_wrong_key_look(
 			&c->wrong_key, c->report.links, c->rekey.waits_for, c->now, &c->collected);

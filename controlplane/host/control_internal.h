@@ -13,6 +13,7 @@
 #include "controlplane/engines/loader.h"
 #include "controlplane/host/control_conf.h"
 #include "controlplane/host/effects.h"
+#include "controlplane/host/group_recorder.h"
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"
 #include "controlplane/host/rekey/rekey.h"
@@ -125,6 +126,7 @@ struct cn_control {
 	struct cn_link_log link_log;
 	struct cn_replica_log replica_log;
 	struct cn_group_registry group_registry;
+	struct cn_group_recorder group_recorder;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */
 	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */

@@ -29,6 +29,7 @@ host_lib = static_library('host',
   'control_reload.c',
   'control_stats.c',
   'control_sync_timeout.c',
+  'group_recorder.c',
   'ring_id_store.c',
   include_directories: root_inc,
   dependencies: host_deps)

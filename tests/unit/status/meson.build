@@ -10,7 +10,7 @@ test('status_collect', executable('test_status_collect', 'test_status_collect.c'
 test('status_logs', executable('test_logs', 'test_logs.c', status_log_src,
   dependencies: [dep_unit, dep_core, dep_status]), suite: 'unit')
 test('status_group_registry', executable('test_group_registry', 'test_group_registry.c',
-  '../../../controlplane/status/group_registry.c',
+  '../../../controlplane/status/group_registry.c', '../../../controlplane/host/group_recorder.c',
   dependencies: [dep_unit, dep_cmap, dep_status]), suite: 'unit')
 test('status_links', executable('test_links', 'test_links.c',
   '../../../controlplane/status/link_log.c', '../../../controlplane/status/link_stats.c',

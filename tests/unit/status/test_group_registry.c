@@ -5,6 +5,7 @@
 
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/engines/group_key.h"
+#include "controlplane/host/group_recorder.h"
 #include "controlplane/log/log.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/replica_query.h"
@@ -27,6 +28,7 @@ static struct cn_cmap_store *store;
 static struct cn_map *keys;
 static struct world {
 	struct cn_group_registry registry;
+	struct cn_group_recorder recorder;
 	cn_ns now;
 	struct group running[2];
 	uint32_t quorum, n_missing; /**< as in the status; configured nodes outside the ring */
@@ -46,7 +48,7 @@ void cn_log(enum cn_log_subsys subsys, int priority, const char *fmt, ...)
 static int write_key(void *arg, const struct cn_map_write *write, cn_map_done_fn fn, void *fn_arg)
 {
 	(void)arg;
-	assert_ptr_equal(fn_arg, &w.registry);
+	assert_ptr_equal(fn_arg, &w.recorder);
 	w.n_writes++;
 	w.done = fn;
 	return w.write_result == 0 ? keys->ops->set(keys, write->key, &write->value) : 0;
@@ -102,9 +104,10 @@ static void pass(uint32_t seconds)
 		for (size_t g = 0; g < CN_ARRAY_LEN(w.running) && w.running[g].name != NULL; g++) {
 			list(w.running[g]);
 		}
-		cn_group_registry_update(&w.registry, keys, &status);
+		cn_group_recorder_update(&w.recorder, keys, &status,
+			cn_group_registry_update(&w.registry, keys, &status));
 		for (; w.n_answered < w.n_writes; w.n_answered++) {
-			w.done(&w.registry, w.write_result);
+			w.done(&w.recorder, w.write_result);
 		}
 	}
 }

@@ -110,7 +110,7 @@ const struct cn_store_request *cn_durable_exported_log(const struct cn_durable *
 /**
  * For a follower of writes whose next entry is trimmed.
  *
- * @param chain of the entry before `next`; 0: the follower does not know it
+ * @param chain of its last write; 0: the follower does not know it
  * @return the index behind the snapshot, if the follower has each write in that; else `next`
  * @role owner
  */

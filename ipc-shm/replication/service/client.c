@@ -91,7 +91,7 @@ static void send_follow(struct cn_service_client *c)
 			.code = with_snapshot ? CN_START_WITH_SNAPSHOT : CN_START_AT_INDEX,
 			.number = CN_FOLLOW_KNOWS_VERSIONS |
 				  (c->follower.mode == CN_FOLLOWER_WRITES ? CN_FOLLOW_MAY_SKIP : 0),
-			.serial = c->follower.last.chain,
+			.serial = c->follower.write_chain,
 			.index = c->follower.next},
 		NULL);
 }
@@ -121,6 +121,7 @@ cs_error_t cn_service_client_follow_after(
 
 	if (!CN_MUTANT(failover_position_is_index)) {
 		follower.last = (struct cn_log_point){.index = index, .chain = chain};
+		follower.write_chain = chain;
 	}
 	return index != 0 && index < CORONET_FOLLOW_NEW - 1 ? follow(c, &follower)
 							    : CS_ERR_INVALID_PARAM;

@@ -36,6 +36,7 @@ struct cn_service_follower {
 	} mode;
 	uint64_t next;            /**< an index, or CORONET_FOLLOW_OLDEST */
 	struct cn_log_point last; /**< the entry before it; zero if that is not known */
+	uint64_t write_chain;     /**< of the last write that it has; likewise */
 	/**
 	 * A copy up to this index has all that was acknowledged before the follower began, and all
 	 * that its snapshot may hold. 0: not known yet.

@@ -90,6 +90,7 @@ static enum cn_service_goodbye on_entry(struct cn_service_follower *o,
 	if (o->mode == CN_FOLLOWER_ENTRIES) {
 		ret->type = CN_CLIENT_ENTRY;
 	} else if (f->code == 0 && cn_service_write_of(e, write)) {
+		o->write_chain = e->chain;
 		write->version = (uint32_t)f->number;
 		ret->type = CORONET_CLIENT_WRITE;
 		ret->data = write->data;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Sends followers the applied entries: recent ones from memory, others from the disk, and to a
- * mirror first a snapshot. Nobody waits for a follower. Together they get a turn each millisecond,
+ * mirror first a snapshot. No commit needs a follower. Together they get a turn each millisecond,
  * and about a quarter of the time of the replica's thread and of its disk.
  */
 #include "ipc-shm/replication/service/server_parts.h"

@@ -69,7 +69,7 @@ enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
 #define CN_FOLLOW_KNOWS_VERSIONS 1u
 /**
  * Likewise: the client needs only writes, and goes on at FOLLOWING's `number` if that is not 0.
- * `serial` is the chain of its last entry, or 0.
+ * `serial` is the chain of its last write, or 0.
  */
 #define CN_FOLLOW_MAY_SKIP 2u
 

@@ -126,7 +126,7 @@ static bool begin_snapshot(struct mirror *m, const struct cn_snapshot_info *snap
 	if (m->args->once && ++m->n_snapshots > SNAPSHOTS_MAX) {
 		(void)cn_replica_cmd_fail(
 			"%s: the snapshot has broken off %u times, so the backup is unfinished; "
-			"use a faster link, or raise the replicas' `retention`",
+			"use a faster link, or give the replicas more `retention` and disk space",
 			m->args->directory, SNAPSHOTS_MAX);
 		return false;
 	}

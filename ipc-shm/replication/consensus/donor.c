@@ -35,7 +35,7 @@ uint64_t cn_durable_hold_limit(const struct cn_durable *d)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		len = CN_MAX(len, d->group.peers[i].sent_len);
 	}
-	len = CN_MAX(len, d->service.exported_len);
+	len = CN_MIN(CN_MAX(len, d->service.exported_len), cn_durable_room_for_others(d));
 	return CN_MAX(len, d->config.retention);
 }
 

@@ -11,19 +11,13 @@ void cn_durable_retain(struct cn_durable *d, uint64_t len)
 	d->retention.limit = len;
 }
 
-/** Half of what the log could take beside one snapshot and the next. */
-static uint64_t share_of_room(const struct cn_durable *d)
-{
-	return (d->room.capacity - CN_MIN(d->room.capacity, 2 * d->log.snapshot_len)) / 2;
-}
-
 uint64_t cn_durable_retention_limit(const struct cn_durable *d)
 {
 	const struct cn_durable_retention *r = &d->retention;
 	const uint64_t state_len = d->config.own_state ? 0 : d->log.snapshot_len;
 
 	return CN_MIN(r->has_limit ? r->limit : state_len,
-		CN_MUTANT(retention_holds_all_room) ? UINT64_MAX : share_of_room(d));
+		CN_MUTANT(retention_holds_all_room) ? UINT64_MAX : cn_durable_room_for_others(d));
 }
 
 static struct cn_durable_retained position_of(const struct cn_durable *d, uint32_t id)

@@ -9,6 +9,9 @@
 
 #include "ipc-shm/replication/consensus/parts.h"
 
+/** A snapshot's progress is counted in so many steps. */
+#define STEPS 1024u
+
 static uint64_t left_of(uint64_t limit, uint64_t used)
 {
 	return limit - CN_MIN(limit, used);
@@ -54,13 +57,19 @@ bool cn_durable_room_is_short(const struct cn_durable *d)
 	       snapshot_would_help(d) && !awaits_trim(&d->log) && !CN_MUTANT(room_snapshot_late);
 }
 
+uint64_t cn_durable_room_for_others(const struct cn_durable *d)
+{
+	/* Half of what the log could take beside one snapshot and the next. */
+	return left_of(d->room.capacity, 2 * d->log.snapshot_len) / 2;
+}
+
 /** Half of the budget is free at once, and the rest in step with the snapshot. */
 static bool outruns_snapshot(struct cn_durable *d)
 {
 	struct cn_durable_room *r = &d->room;
-	/* Behind a peer's snapshot, the own one needs its share. */
-	const uint64_t steps = d->snapshot.reader == CN_READER_PEER ? 2048 : 1024;
-	const uint64_t done = CN_MIN(r->copied, r->need) * 1024 / CN_MAX(r->need, 1u);
+	/* A peer's snapshot frees no log, so it earns half as much as the own one that follows. */
+	const uint64_t steps = (d->snapshot.reader == CN_READER_PEER ? 2 : 1) * STEPS;
+	const uint64_t done = CN_MIN(r->copied, r->need) * STEPS / CN_MAX(r->need, 1u);
 
 	/* An append also needs room in the snapshot after this one. A trim raises the budget. */
 	r->budget = CN_MAX(r->budget, left_of(free_len(d), r->need) / 2);

@@ -23,6 +23,9 @@ void cn_durable_room_begin(struct cn_durable *d);
 /** @return whether a snapshot is due early, while it still has room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);
 
+/** @return the most log before the snapshot that peers and followers may hold. @role owner */
+uint64_t cn_durable_room_for_others(const struct cn_durable *d);
+
 /** @return whether the next append has to wait for a snapshot. @role owner */
 bool cn_durable_room_holds_log(struct cn_durable *d);
 

@@ -26,16 +26,23 @@ void cn_spans_end_run(struct cn_durable *d)
 	}
 }
 
+static void begin_run(struct cn_durable *d, uint64_t from)
+{
+	struct cn_durable_spans *s = &d->spans;
+
+	cn_spans_end_run(d);
+	/* Incarnations are random, so this differs from the earlier runs of this id. */
+	s->run = (uint32_t)(d->host.incarnation * 1000003 + s->n_changes) << 1 | 1;
+	s->from = s->last = from;
+	s->sum = s->last_output = 0;
+}
+
 void cn_spans_add(struct cn_durable *d, uint64_t index, uint64_t hash)
 {
 	struct cn_durable_spans *s = &d->spans;
 
 	if (CN_UNLIKELY(s->run == 0 || index != s->last + 1)) {
-		cn_spans_end_run(d);
-		/* Incarnations are random, so this differs from the earlier runs of this id. */
-		s->run = (uint32_t)(d->host.incarnation * 1000003 + s->n_changes) << 1 | 1;
-		s->from = index - 1;
-		s->sum = s->last_output = 0;
+		begin_run(d, index - 1);
 	}
 	s->last = index;
 	s->sum += hash;
@@ -235,7 +242,11 @@ void cn_spans_tick(struct cn_durable *d)
 	if (!d->config.service) {
 		return;
 	}
-	if (s->pending_until == 0 && s->run != 0 && cn_durable_current(d)) {
+	if (s->pending_until == 0 && cn_durable_current(d)) {
+		/* In an idle service no entry follows a snapshot that has just been restored. */
+		if (s->run == 0) {
+			begin_run(d, cn_durable_held(d));
+		}
 		s->pending_until = d->now + CN_TIME_COMPARE_REPLIES(d);
 	}
 	if (!s->is_due && before != CN_REPLIES_UNKNOWN && before != CN_REPLIES_PENDING &&

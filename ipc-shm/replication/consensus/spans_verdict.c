@@ -21,10 +21,14 @@ static uint32_t match_by(const struct cn_spans_peer *judge, uint32_t id, uint32_
 }
 
 /** One of the two findings may be outdated, and stays so if its replica has stopped. */
+static uint32_t match_between(const struct cn_spans_peer *a, const struct cn_spans_peer *b)
+{
+	return CN_MAX(match_by(a, b->id, b->heard.run), match_by(b, a->id, a->heard.run));
+}
+
 static bool agree(const struct cn_spans_peer *a, const struct cn_spans_peer *b)
 {
-	const uint32_t match =
-		CN_MAX(match_by(a, b->id, b->heard.run), match_by(b, a->id, a->heard.run));
+	const uint32_t match = match_between(a, b);
 
 	return a == b || match == CN_SPANS_SILENT || match == CN_SPANS_EQUAL ||
 	       CN_MUTANT(spans_majority_need_not_agree);
@@ -43,24 +47,21 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	return 2 * n > d->history.voters.n;
 }
 
-static bool others_can_outvote(const struct cn_durable *d)
-{
-	return d->history.voters.n > 2 ||
-	       !cn_durable_is_voter(&d->history.voters, d->log.state.replica);
-}
-
-/** @return whether two other voters have found that they differ from each other */
-static bool peers_dispute(const struct cn_durable *d)
+/** @return whether the other voters could be a majority that agrees, by what they have found */
+static bool others_could_outvote(const struct cn_durable *d)
 {
 	const struct cn_spans_peer *const end = d->spans.peers + d->spans.n_peers;
+	const struct cn_voters *voters = &d->history.voters;
 
 	for (const struct cn_spans_peer *a = d->spans.peers; a < end; a++) {
+		uint32_t n = voters->n - cn_durable_is_voter(voters, d->log.state.replica);
+
 		for (const struct cn_spans_peer *b = d->spans.peers; b < end; b++) {
-			if (cn_durable_is_voter(&d->history.voters, a->id) &&
-				cn_durable_is_voter(&d->history.voters, b->id) &&
-				match_by(a, b->id, b->heard.run) == CN_SPANS_DIFFERENT) {
-				return true;
-			}
+			n -= cn_durable_is_voter(voters, b->id) &&
+			     match_between(a, b) == CN_SPANS_DIFFERENT;
+		}
+		if (cn_durable_is_voter(voters, a->id) && 2 * n > voters->n) {
+			return true;
 		}
 	}
 	return false;
@@ -126,7 +127,7 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
 
 	/* A peer that restarts behind a snapshot has no sums that show the difference again. */
-	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_can_outvote(d) && !peers_dispute(d) &&
+	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_could_outvote(d) &&
 		!CN_MUTANT(fitness_restart_acquits)) {
 		return s->verdict;
 	}

@@ -47,8 +47,7 @@ void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
 	d->apply.point = info->point;
 	d->apply.voters = info->voters;
 	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
-	d->apply.last_chain =
-		cn_snapshot_differs(info) ? 0 : info->protocol[CN_SNAPSHOT_LAST_CHAIN];
+	d->apply.last_chain = info->protocol[CN_SNAPSHOT_LAST_CHAIN];
 	d->snapshot.base_len = d->apply.applied_len;
 	d->snapshot.delivered = d->service.sessions.state.delivered;
 	cn_sessions_adopt_version(&d->service.sessions, info);
@@ -304,9 +303,7 @@ static void renew(struct cn_durable *d)
 	struct cn_durable_apply *a = &d->apply;
 	const struct cn_snapshot_info *s = &d->log.snapshot;
 	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
-	/* A sole voter has nobody to ask, and is the majority now. */
-	bool differs = cn_snapshot_differs(s) && !cn_durable_is_sole_voter(d);
-	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s) && !differs;
+	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s);
 
 	/* No peer's snapshot has come, and the program's refusal may have passed. */
 	if (a->rejected && d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d) &&
@@ -318,9 +315,9 @@ static void renew(struct cn_durable *d)
 	}
 	if (kept) {
 		cn_durable_adopt(d, s);
-	} else if (external || differs || a->rejected) {
+	} else if (external || cn_durable_must_replace_state(d) || a->rejected) {
 		a->phase = CN_STATE_STALE;
-		cn_durable_want_snapshot(d, s->point.index);
+		cn_durable_want_snapshot(d, CN_MAX(s->point.index, 1u));
 	} else {
 		begin_restore(d);
 	}

@@ -46,12 +46,50 @@ void cn_durable_fitness_tick(struct cn_durable *d)
 	}
 }
 
+bool cn_durable_stored_state_differs(const struct cn_durable *d)
+{
+	const uint64_t snapshot = d->log.snapshot.point.index;
+
+	if (d->apply.phase != CN_STATE_WHOLE || d->apply.point.index < snapshot) {
+		return d->log.state.differs;
+	}
+	if (CN_LIKELY(cn_durable_is_fit(d, CN_DUTY_SERVE)) || CN_MUTANT(fitness_snapshot_acquits)) {
+		return false;
+	}
+	/*
+	 * A start compares only what it replays. Replies that differ in this run say nothing
+	 * against a snapshot from before it, but a check does not show since when a state has
+	 * differed.
+	 */
+	return d->log.state.differs || d->config.own_state || snapshot > d->spans.from ||
+	       d->snapshot.file != CN_FILE_NONE ||
+	       (snapshot != 0 && doubts_of_check(d, d->log.state.replica) != 0);
+}
+
+bool cn_durable_must_replace_state(const struct cn_durable *d)
+{
+	/* A sole voter has nobody to ask, and is the majority now. */
+	return d->log.state.differs && !d->fitness.has_peers_snapshot &&
+	       !cn_durable_is_sole_voter(d);
+}
+
 bool cn_durable_peer_is_fit(
 	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty)
 {
 	const struct cn_durable_report *r = cn_durable_report_of(d, p);
 
 	return cn_is_fit((r != NULL ? r->doubts : 0) | doubts_of_check(d, p->id), duty);
+}
+
+bool cn_durable_is_known_unfit(const struct cn_durable *d, uint32_t id)
+{
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		if (p->id == id && !cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 const struct cn_durable_peer *cn_durable_fit_peer(

@@ -9,14 +9,24 @@
 struct cn_durable_fitness {
 	struct cn_fitness_report own; /**< as of the last tick */
 	enum cn_handshakes handshakes;
+	bool has_peers_snapshot; /**< the directory's snapshot was received by this process */
 };
 
 /** Judges this replica. @role owner */
 void cn_durable_fitness_tick(struct cn_durable *d);
 
+/** @return what the directory is to say of the state that a start begins with. @role owner */
+bool cn_durable_stored_state_differs(const struct cn_durable *d);
+
+/** @return whether that state must not be used, and a peer's has to be fetched. @role owner */
+bool cn_durable_must_replace_state(const struct cn_durable *d);
+
 /** @return whether a peer is fit, by its last report and the last check. @role owner */
 bool cn_durable_peer_is_fit(
 	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty);
+
+/** @return whether a peer with this id is unfit to serve. @role owner */
+bool cn_durable_is_known_unfit(const struct cn_durable *d, uint32_t id);
 
 /** @return a voter that works in this epoch and is fit for the duty; or NULL. @role owner */
 const struct cn_durable_peer *cn_durable_fit_peer(

@@ -185,6 +185,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	}
 	log->snapshot = f->snapshot;
 	log->snapshot_len = f->snapshot_len;
+	d->snapshot.delivered = UINT64_MAX;
 	log->padding = f->padding;
 	log->committed = CN_MIN(f->state.committed & ~COMMITTED_DIVERGED, vouched);
 	log->diverged = (f->state.committed & COMMITTED_DIVERGED) && vouched != 0;
@@ -200,6 +201,9 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	if (d->apply.phase == CN_STATE_UNKNOWN) {
 		d->versions.loaded = log->last.index;
 		meet_state(d);
+		if (d->apply.skip_to != 0 && cn_durable_must_replace_state(d)) {
+			cn_durable_discard_state(d);
+		}
 	}
 	cn_durable_call_election(d, d->counters.disk_failures != 0 ? CN_ELECT_DISK : CN_ELECT_JOIN);
 }
@@ -361,11 +365,12 @@ static void format_ahead(struct cn_durable *d)
 	}
 }
 
-/** Moves the promise and the mark on, in the state that is to be stored. */
+/** Moves the promise, the mark and `differs` on, in the state that is to be stored. */
 static void update_state(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
 
+	log->state.differs = cn_durable_stored_state_differs(d);
 	/* A created directory has its first snapshot, and is the group's only founder. */
 	if (log->state.founders.n == 0 && log->last.epoch == 0 && log->last.index != 0 &&
 		log->state.mark == CN_MARK_NONE) {
@@ -447,8 +452,8 @@ static void change(struct cn_durable *d)
 	} else if (source(d) == NULL) {
 		log->full = false; /* nothing waits for room */
 	} else if (cn_durable_room_holds_log(d)) {
-		log->full =
-			d->snapshot.n_failures != 0; /* or else a snapshot is about to make room */
+		/* Otherwise a snapshot is about to make room. */
+		log->full = d->snapshot.is_stuck && d->snapshot.reader != CN_READER_PEER;
 	} else {
 		append(d, source(d));
 	}

@@ -142,14 +142,16 @@ void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *
 	d->service.observer = *observer;
 }
 
-/** The sequencer, or else the first voter that takes part in the epoch. */
+/** The sequencer, or else the first fit voter that takes part in the epoch. */
 static bool leads(const struct cn_durable *d)
 {
 	const struct cn_voters *voters = &d->history.voters;
 
 	for (uint32_t i = 0; d->election.mode == CN_MODE_ORDERED && i < voters->n; i++) {
-		if (cn_durable_record_of(d, voters->ids[i]) != NULL) {
-			return voters->ids[i] == d->log.state.replica;
+		const uint32_t id = voters->ids[i];
+
+		if (cn_durable_record_of(d, id) != NULL && !cn_durable_is_known_unfit(d, id)) {
+			return id == d->log.state.replica;
 		}
 	}
 	return cn_durable_sequences(d);

@@ -17,8 +17,7 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 		     (cn_sessions_upgraded(all) ? CN_SNAPSHOT_UPGRADED : 0);
 	info.protocol[CN_SNAPSHOT_VERSION] = all->version;
 	info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.last_write;
-	info.protocol[CN_SNAPSHOT_LAST_CHAIN] =
-		cn_durable_is_fit(d, CN_DUTY_SERVE) ? d->apply.last_chain : CN_SNAPSHOT_DIFFERS;
+	info.protocol[CN_SNAPSHOT_LAST_CHAIN] = d->apply.last_chain;
 	if (d->log.phase == CN_LOG_CREATING) {
 		/* A brought state takes the place of the log, so that others must fetch it. */
 		info.point = d->log.last;
@@ -112,6 +111,7 @@ static void step_done(struct cn_durable *d, const struct cn_store_request *r)
 	d->snapshot.n_written += r->op == CN_STORE_SNAPSHOT_WRITE;
 	if (r->result == CN_STORE_FULL) {
 		d->snapshot.full = d->snapshot.received;
+		d->snapshot.is_stuck = true;
 		cn_durable_release_voters(d);
 	} else if (r->result == CN_STORE_OK && r->op == CN_STORE_SNAPSHOT_WRITE) {
 		d->snapshot.full = false;
@@ -170,11 +170,13 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	struct cn_durable_snapshot *s = &d->snapshot;
 
 	s->file = ok ? CN_FILE_NONE : CN_FILE_ABANDONED;
+	s->is_stuck = !ok;
 	if (!ok) {
 		return;
 	}
 	d->apply.rejected = false;
 	s->n_failures = 0;
+	d->fitness.has_peers_snapshot = s->received;
 	if (s->received) {
 		d->counters.snapshots_fetched++;
 		cn_durable_forget_positions(d);
@@ -193,21 +195,6 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	}
 }
 
-/**
- * The next start compares only what it replays, so the directory has to say if the state behind its
- * snapshot differs. A snapshot from before this run was made by the rules that the others have.
- */
-static bool is_mislabelled(const struct cn_durable *d)
-{
-	const bool differs = !cn_durable_is_fit(d, CN_DUTY_SERVE);
-
-	if (cn_snapshot_differs(&d->log.snapshot)) {
-		return !differs;
-	}
-	return differs && (d->config.own_state || d->log.snapshot.point.index > d->spans.from) &&
-	       !CN_MUTANT(fitness_snapshot_acquits);
-}
-
 /** A snapshot is worth its cost once the log behind the last one is as long as that. */
 bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 {
@@ -218,9 +205,9 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 		return true;
 	}
 	/* A received snapshot is a second copy of a state that the program keeps itself. */
-	if (is_mislabelled(d) || (d->config.own_state && d->log.snapshot.point.index != 0 &&
-					 !(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
-					 !CN_MUTANT(durable_keeps_received))) {
+	if (d->config.own_state && d->log.snapshot.point.index != 0 &&
+		!(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
+		!CN_MUTANT(durable_keeps_received)) {
 		return d->apply.last_write != 0 &&
 		       d->apply.point.index >= d->log.snapshot.point.index &&
 		       d->apply.point.index <= d->log.safe;
@@ -268,6 +255,7 @@ static void take(struct cn_durable *d)
 		s->info_delivered = d->service.sessions.state.delivered;
 		cn_durable_file_begin(d, &info, false);
 	} else {
+		s->is_stuck = true;
 		s->retry_at = d->now + cn_durable_backoff(d, ++s->n_failures);
 		cn_durable_wake(d, s->retry_at);
 	}
@@ -293,6 +281,7 @@ static void copy(struct cn_durable *d)
 		long len = cn_durable_snapshot_read(d, next_chunk(s));
 
 		if (len < 0) {
+			s->is_stuck = true;
 			cn_durable_file_abandon(d);
 		} else {
 			cn_durable_file_add(d, next_chunk(s), (size_t)len);

@@ -206,8 +206,9 @@ struct cn_durable_snapshot {
 	/** The unfinished file. */
 	enum { CN_FILE_NONE, CN_FILE_OPEN, CN_FILE_WHOLE, CN_FILE_ABANDONED } file;
 	bool received;
-	bool full;    /**< the last write of a received one has met a full disk */
-	bool yielded; /**< an own one has given way to a peer's, and none was taken since */
+	bool full;     /**< the last write of a received one has met a full disk */
+	bool is_stuck; /**< the disk or the program has failed one, and none was committed since */
+	bool yielded;  /**< an own one has given way to a peer's, and none was taken since */
 	struct cn_snapshot_info info;
 	uint64_t info_len;       /**< `applied_len` at that snapshot, */
 	uint64_t base_len;       /**< and at the last one */

@@ -52,6 +52,7 @@ struct cn_file_header {
 			uint64_t snapshot;
 			uint64_t boot[2]; /**< during which appends may be unsynced; else zero */
 			uint64_t committed;
+			uint64_t differs;
 		} state;
 		struct {
 			struct cn_voters founders;

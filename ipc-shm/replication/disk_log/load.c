@@ -563,6 +563,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.mark = state->mark,
 		.founders = state->state.founders,
 		.committed = state->state.committed,
+		.differs = state->state.differs,
 	};
 	found->version = (uint32_t)state->version;
 	found->damaged = store->damaged;

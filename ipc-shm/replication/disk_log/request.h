@@ -35,6 +35,7 @@ struct cn_store_state {
 	uint32_t mark;             /**< enum cn_store_mark */
 	struct cn_voters founders; /**< the voters until a snapshot or an entry names others */
 	uint64_t committed;        /**< the log is committed at least up to this index */
+	uint64_t differs; /**< 1: the stored state is known to differ from the majority's */
 };
 
 /** The program keeps this state on disk itself; the snapshot has no chunks of it. */
@@ -51,8 +52,6 @@ struct cn_store_state {
 #define CN_SNAPSHOT_VERSION_LOST UINT64_MAX
 /** The field with the chain of the last write that a service's apply() has got; 0: not known. */
 #define CN_SNAPSHOT_LAST_CHAIN 3
-/** In that field: the state was known to differ from the majority's. It is never sent. */
-#define CN_SNAPSHOT_DIFFERS UINT64_MAX
 
 /** What a snapshot is of. */
 struct cn_snapshot_info {
@@ -61,11 +60,6 @@ struct cn_snapshot_info {
 	uint64_t flags;            /**< CN_SNAPSHOT_* */
 	uint64_t protocol[4];      /**< kept for the protocol; the store ignores it */
 };
-
-static inline bool cn_snapshot_differs(const struct cn_snapshot_info *info)
-{
-	return info->protocol[CN_SNAPSHOT_LAST_CHAIN] == CN_SNAPSHOT_DIFFERS;
-}
 
 /** Where an epoch begins in the log. */
 struct cn_epoch_start {

@@ -123,6 +123,7 @@ static enum cn_io store_state(struct cn_store *store, const struct cn_store_stat
 	header->mark = state->mark;
 	header->state.founders = state->founders;
 	header->state.committed = state->committed;
+	header->state.differs = state->differs;
 	cn_watermark_set_unsynced(store, store->options.no_sync);
 	io = cn_store_write_state(store);
 	if (io == CN_IO_OK) {

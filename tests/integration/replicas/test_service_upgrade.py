@@ -141,6 +141,7 @@ def with_versions(args, **settings):
         g.whole()
         dump = Command(g, "dump", "--follow", TIMEOUT)
         mirror = Command(g, "mirror", g.dir / "backup", TIMEOUT).says("follows it")
+        running = Command(g, "mirror", g.dir / "running", TIMEOUT).says("follows it")
         roll_out(g, args.full)
         mirror.kill()
         raise_version(g)
@@ -149,7 +150,9 @@ def with_versions(args, **settings):
         verdict = g.verdict()
         # The log of a stopped replica still begins with version 1.
         g.kill(2)
-        check_backup(g, g.dir / "backup")
+        running.kill()
+        for backup in ("backup", "running"):
+            check_backup(g, g.dir / backup)
         replay(g, g.directory(2), "min_version=2", "max_version=2")
         return verdict
 

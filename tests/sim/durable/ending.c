@@ -36,8 +36,7 @@ static bool lacks_fit_donor(void)
 		if (!ending_is_live(s) || s->d == NULL) {
 			continue;
 		}
-		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) ||
-			   cn_snapshot_differs(&s->d->log.snapshot);
+		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) || s->d->log.state.differs;
 		if (s->d->receiver.wanted) {
 			wanted = CN_MAX(wanted, s->d->receiver.pull.min_index);
 		} else if (cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {

@@ -32,6 +32,15 @@ static void make_odd(struct cn_bed_replica *r)
 	assert_int_equal(cn_bed_status(r).replies.verdict, CN_REPLIES_DIFFER);
 }
 
+static void begin_with_five(void)
+{
+	cn_bed_service_open(5);
+	start(d);
+	start(e);
+	start_all();
+	connect_to(x, c, CONFIG(.name = "x"));
+}
+
 static bool is_ready_for_balancer(const struct cn_bed_replica *r)
 {
 	return cn_server_probe(bed.ports[r - bed.replicas].server);
@@ -158,11 +167,7 @@ static void two_odd_replicas_take_no_turns(void **state)
 	uint64_t epoch;
 
 	(void)state;
-	cn_bed_service_open(5);
-	start(d);
-	start(e);
-	start_all();
-	connect_to(x, c, CONFIG(.name = "x"));
+	begin_with_five();
 	make_sequencer(a);
 	b->odd_reply = 1;
 	make_odd(a);
@@ -185,6 +190,21 @@ static void restart_of_the_peers_acquits_nobody(void **state)
 	restart(b);
 	cn_bed_serve(CN_SEC(6));
 	assert_reason(c, DIFFERS);
+}
+
+static void restart_beside_a_second_odd_replica_acquits_nobody(void **state)
+{
+	(void)state;
+	begin_with_five();
+	b->odd_reply = 2;
+	make_odd(a);
+	a->odd_reply = b->odd_reply = 0;
+	write_some(c, 40, 4000);
+	cn_bed_serve(COMPARED);
+	restart(e);
+	cn_bed_serve(CN_SEC(6));
+	assert_reason(a, DIFFERS);
+	assert_reason(b, DIFFERS);
 }
 
 /** B, which is emptied, has only C to ask while A's program refuses. */
@@ -246,10 +266,25 @@ static void odd_snapshot_is_replaced_at_the_start(void **state)
 	assert_works(x);
 	take_snapshots();
 	bed.has_no_reports = false;
+	c->refuses_snapshots = true;
 	cn_bed_serve(COMPARED);
 	c->odd_reply = 0;
 	restart(c);
 	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 1);
+	assert_reason(c, NONE);
+	assert_int_equal(cn_bed_status(c).replies.verdict, CN_REPLIES_UNCOMPARED);
+}
+
+static void snapshot_from_before_the_odd_run_is_kept(void **state)
+{
+	(void)state;
+	begin_service();
+	take_snapshots();
+	restart(c);
+	make_odd(c);
+	c->odd_reply = 0;
+	restart(c);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 0);
 	assert_reason(c, NONE);
 }
 
@@ -265,7 +300,7 @@ static void sole_voter_takes_its_odd_snapshot(void **state)
 	cn_bed_recover(c, UINT32_MAX);
 	restart(c);
 	assert_reason(c, NONE);
-	assert_false(cn_snapshot_differs(&c->d->log.snapshot));
+	assert_false(c->d->log.stored.differs);
 }
 
 /* Checks. */
@@ -296,6 +331,22 @@ static void check_bars_only_a_minority(void **state)
 	assert_reason(c, NONE);
 	tell(c, CN_DIFFERENCE_NONE);
 	assert_reason(b, DIFFERS);
+}
+
+static void odd_own_state_is_replaced_at_the_start(void **state)
+{
+	(void)state;
+	cn_bed_service_open(3);
+	c->config.own_state = true;
+	start_all();
+	write_some(a, 3, 8);
+	tell(c, CN_DIFFERENCE_ODD);
+	c->config.state_index = c->d->apply.point.index;
+	restart(c);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 1);
+	tell(c, CN_DIFFERENCE_NONE);
+	assert_reason(c, NONE);
+	assert_false(c->d->log.stored.differs);
 }
 
 /* A second process with the id of B, which stalls. */
@@ -438,6 +489,26 @@ static void follower_skips_entries_that_are_no_writes(void **state)
 	assert_int_equal(y->n_writes, 2);
 }
 
+/** The follower's last entry is an election's, and D's snapshot names the last write. */
+static void running_follower_skips_too(void **state)
+{
+	(void)state;
+	begin_service();
+	take_snapshots();
+	connect_to(y, a, CONFIG(.read_only = true));
+	assert_int_equal(cn_service_client_follow(of(y), CORONET_FOLLOW_NEW), CS_OK);
+	write_some(a, 1, 8);
+	restart(b);
+	assert_int_equal(y->n_writes, 1);
+	y->polls = false;
+	restart(d);
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_DONE);
+	assert_int_equal(
+		cn_durable_export_start(d->d, of(y)->follower.next, of(y)->follower.write_chain),
+		d->d->log.snapshot.point.index + 1);
+	assert_int_not_equal(of(y)->follower.write_chain, of(y)->follower.last.chain);
+}
+
 static void follower_skips_no_write_and_no_history(void **state)
 {
 	(void)state;
@@ -459,12 +530,15 @@ int main(int argc, char **argv)
 		DIRECT_PLAY(odd_sequencer_resigns),
 		DIRECT_PLAY(two_odd_replicas_take_no_turns),
 		PLAY(restart_of_the_peers_acquits_nobody),
+		PLAY(restart_beside_a_second_odd_replica_acquits_nobody),
 		PLAY(odd_replica_gives_no_snapshot),
 		PLAY(odd_replica_is_not_asked),
 		PLAY(backup_waits_for_the_comparison),
 		PLAY(odd_snapshot_is_replaced_at_the_start),
+		PLAY(snapshot_from_before_the_odd_run_is_kept),
 		PLAY(sole_voter_takes_its_odd_snapshot),
 		PLAY(check_bars_only_a_minority),
+		PLAY(odd_own_state_is_replaced_at_the_start),
 		PLAY(empty_twin_never_outranks_the_voter),
 		PLAY(copied_twin_never_outranks_the_voter),
 		PLAY(twin_goes_on_once_the_other_has_gone),
@@ -472,6 +546,7 @@ int main(int argc, char **argv)
 		PLAY(mirror_waits_longer_each_time),
 		PLAY(peer_waits_longer_each_time),
 		PLAY(follower_skips_entries_that_are_no_writes),
+		PLAY(running_follower_skips_too),
 		PLAY(follower_skips_no_write_and_no_history),
 	};
 

@@ -113,9 +113,27 @@ static void require_blank_device(void)
 	}
 }
 
+void cn_device_renew_id(int dir_fd)
+{
+	uint64_t ids[2] = {0, label.id};
+	const int id_fd = openat(dir_fd, "device", O_WRONLY | O_CLOEXEC);
+
+	/* The file has both until the label is synced, so that a crash leaves them a pair. */
+	cn_disk_require(id_fd >= 0 && getentropy(&ids[0], sizeof ids[0]) == 0 &&
+				pwrite(id_fd, ids, sizeof ids, 0) == sizeof ids &&
+				fsync(id_fd) == 0,
+		"write the file `device`");
+	label.id = ids[0];
+	write_label();
+	cn_device_sync_label();
+	cn_disk_require(ftruncate(id_fd, sizeof ids[0]) == 0 && fsync(id_fd) == 0,
+		"write the file `device`");
+	(void)close(id_fd);
+}
+
 int cn_device_open(int dir_fd)
 {
-	uint64_t id = 0;
+	uint64_t ids[2] = {0}; /* the second only after a crash in cn_device_renew_id() */
 	struct stat st;
 	int id_fd;
 
@@ -136,12 +154,13 @@ int cn_device_open(int dir_fd)
 		ioctl(device_fd, BLKSSZGET, &block_len) == 0, "find the device's block size");
 	cn_device_require(cn_settings.size);
 	id_fd = openat(dir_fd, "device", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	cn_disk_require(id_fd >= 0 && pread(id_fd, &id, sizeof id, 0) >= 0 &&
+	cn_disk_require(id_fd >= 0 && pread(id_fd, ids, sizeof ids, 0) >= 0 &&
 				pread(device_fd, &label, sizeof label, 0) == sizeof label,
 		"read the device's label");
-	if (memcmp(label.magic, LABEL_MAGIC, sizeof label.magic) != 0 || label.id != id) {
+	if (memcmp(label.magic, LABEL_MAGIC, sizeof label.magic) != 0 ||
+		(label.id != ids[0] && (ids[1] == 0 || label.id != ids[1]))) {
 		/* Even a blank device may only have got the name of the right one. */
-		if (id != 0) {
+		if (ids[0] != 0) {
 			cn_disk_exit(CN_EXIT_REFUSED,
 				"device=%s is not this node's volume; check the name, which a "
 				"reboot can change. If the device was replaced or erased, remove "
@@ -151,7 +170,7 @@ int cn_device_open(int dir_fd)
 		require_blank_device();
 		memcpy(label.magic, LABEL_MAGIC, sizeof label.magic);
 		cn_disk_require(getentropy(&label.id, sizeof label.id) == 0 &&
-					pwrite(id_fd, &label.id, sizeof id, 0) == sizeof id &&
+					pwrite(id_fd, &label.id, sizeof *ids, 0) == sizeof *ids &&
 					fsync(id_fd) == 0 && fsync(dir_fd) == 0,
 			"write the file `device`");
 		cn_device_set_len(0);

@@ -23,6 +23,10 @@
  */
 int cn_device_open(int dir_fd);
 
+/** Makes the device's earlier snapshots foreign: their checkpoints are another log's. @role owner
+ */
+void cn_device_renew_id(int dir_fd);
+
 /** @return the unit in which the device erases [bytes] @role owner */
 uint64_t cn_device_block_len(void);
 

@@ -388,6 +388,9 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 			return CN_VOLUME_UNKNOWN;
 		}
 		if (!replica_has("segment-")) {
+			if (is_device()) {
+				cn_device_renew_id(dir_fd);
+			}
 			cn_volume_sync();
 			return CN_VOLUME_IMAGE;
 		}

@@ -9,8 +9,10 @@ import fcntl
 import os
 import pathlib
 import random
+import shutil
 import signal
 import struct
+import subprocess
 import time
 
 import harness  # noqa: F401
@@ -103,6 +105,27 @@ def a_device_from_before_the_disk_grew(disk, _args):
         disk.start(2)
         volumes.verify()
         volumes.expect_alarms(0, 1, 0)
+
+
+def a_device_from_before_its_adoption(disk, args):
+    """Its label names a later write than the new disk has."""
+    with Volumes(disk, [1]) as volumes:
+        disk.start(*NODES)
+        volumes.write(1, 0, 4096, times=200)
+        volumes.stop(*NODES)
+        copies = volumes.copy(1)
+        shutil.rmtree(disk.file(1, "replica"))
+        disk.file(1, "index").unlink()
+        disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "create", "disk",
+                             f"{disk.dir(1)}/replica"])
+        disk.start(1)
+        volumes.write(1, 0, 4096)
+        volumes.stop(1)
+        volumes.put_back(copies)
+        server = disk.cluster.popen(1, disk.command(1), disk.cluster.nodes[1].kind.load_env(),
+                                    stderr=subprocess.PIPE, text=True)
+        expect_safe("is not this node's volume" in server.communicate(timeout=30)[1],
+                    "the device is not refused")
 
 
 def three_old_volumes_lose_nothing(disk, _args):
@@ -212,7 +235,7 @@ def main():
     short = [the_log_repairs_them, later_writes_do_not_hide_it, kills_raise_no_alarm,
              power_failures_raise_no_alarm]
     long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
-            three_old_volumes_lose_nothing]
+            a_device_from_before_its_adoption, three_old_volumes_lose_nothing]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
                        for function in short + long * args.full])
 

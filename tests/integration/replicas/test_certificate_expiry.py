@@ -93,6 +93,19 @@ def renewals(args):
             g.probes(1, 200)
 
 
+def cross_signed(args):
+    """The chain ends with the root, as an older CA has signed it. Clients trust that root."""
+    with Certified(args) as g:
+        own, _, root = chain_of(g)
+        cross = g.issue("root", issuer=pki.Certificate(g.dir, "old root"), is_ca=True, renews=root,
+                        days=PAST)
+        install(g, own, g.ca, chain=own.chain + cross.pem)
+        begin(g)
+        finds(g, "replica_expiry", "CN=root", "has expired")
+        g.probes(1, 200)
+        g.connect(**g.files(g.gateway, ca=root.cert_file)).works().close()
+
+
 def not_ready(args):
     """Each fault from the start; and good files stay in use when bad ones replace them."""
     with Certified(args) as g:
@@ -176,7 +189,7 @@ def balancer(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [warning, balancer] + [renewals, not_ready, running_out] * args.full
+    parts = [warning, balancer] + [renewals, cross_signed, not_ready, running_out] * args.full
     vsrun.parts(args, [(part.__name__, part) for part in parts])
 
 

@@ -125,7 +125,12 @@ static void walk_chain(struct cn_validity *v, enum aim aim, X509 *own, const STA
 		if (aim == LONGEST) {
 			note_expiry(v, x, depth == 0, is_trusted);
 		} else if (!is_valid(v, x)) {
-			v->lapsed = subject_of(x, depth == 0, is_trusted);
+			/* Clients may trust a cross-signed root itself, and then ignore its issuer.
+			 */
+			if (depth < 2 || is_trusted ||
+				best_issuer(v, aim, x, authorities, NULL) != NULL) {
+				v->lapsed = subject_of(x, depth == 0, is_trusted);
+			}
 			return;
 		}
 		if (is_trusted || X509_self_signed(x, 1) == 1) {

@@ -56,7 +56,8 @@ def rules(_args):
 
 
 def durable(args):
-    """Only real replicas have these series. scrape() has the findings and the slow readers."""
+    """Only real replicas have these series. scrape() has the findings and the slow readers, and
+    test_certificate_expiry.py the series that needs a certificate."""
     need_prometheus()
     with Ledgers(args, rate=100, extra=served.VOTEQUORUM) as g, \
             Server(args.build, g.cluster.nodes[1].run_dir) as server:
@@ -72,7 +73,8 @@ def durable(args):
             with open(RULES, encoding="utf-8") as f:
                 unknown = [name for name in re.findall(r"\bcoronet_\w+", f.read())
                            if not re.search(rf"^{name}[ {{]", text, re.M)
-                           and name not in ("coronet_findings", "coronet_slow_readers")]
+                           and name not in ("coronet_findings", "coronet_slow_readers",
+                                            "coronet_replica_certificate_expiry_timestamp_seconds")]
             expect(not unknown, f"the rules use series that do not exist: {unknown}")
             g.kill(*g.nodes)
             wait_query('ALERTS{alertname="CoronetGroupAbsent", group="ledger"}')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Which figures the plots show, the README's headline, and the list of where peers are ahead."""
+"""Which figures the plots show, and the list of where peers are ahead."""
 
 from dataclasses import dataclass
 
@@ -8,7 +8,7 @@ from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
 from sections import aeron, corosync, failover, large, leader, replicas
-from tables import Table, factor, is_tie, times_better, verdict
+from tables import factor, is_tie, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
@@ -44,27 +44,25 @@ class Pair:
         return verdict(ours, theirs, self.figure, "faster", slower)
 
 
-# The README begins with these: their ratios are far beyond what two runs differ by.
-FIRST_SCREEN = [
+DURABLE = [
+    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
+    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft")]
+
+HEADLINE = [
     Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
          MESSAGES),
     Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
     Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
-         failover.PAUSE)]
-
-FURTHER = [
+         failover.PAUSE),
     Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
          MEGABYTES),
     Pair("A host falls silent", "time without delivery", "failover",
          failover.on(3, failover.SILENT), failover.PAUSE),
-    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
-    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft"),
+    *DURABLE,
     Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
          "aeron-driver", "daemon"),
     Pair("AF_XDP: an answer", "64 B, embedded, median", "xdp", aeron.ROUND_TRIP, P50, "aeron",
          "embedded")]
-
-HEADLINE = FIRST_SCREEN + FURTHER
 
 # The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
 # It takes the ratio; or, for a pause, {theirs} and {ours}. It must make sense without the others.
@@ -98,18 +96,6 @@ CONTESTED = [
 
 def unit(figure: str) -> str:
     return split_unit(figure)[1].replace("us", "µs")
-
-
-def headline(results: Results, pairs: list[Pair]) -> Table:
-    lines = [["", "Coronet", "the peer", "Coronet is"]]
-    for pair in pairs:
-        theirs, ours = pair.cells(results)
-        if ours.median:
-            peer = f"{SERIES[pair.peer].title}: {theirs} {unit(pair.figure)}"
-            lines.append([f"{pair.title} ({pair.detail})", f"{ours} {unit(pair.figure)}",
-                          peer if theirs.median else "",
-                          pair.verdict(results, "**slower**")])
-    return lines
 
 
 def peers_ahead(results: Results, most: int | None = None) -> str:

@@ -104,6 +104,16 @@ def percentiles(report: Report) -> Figures:
     return {P50: report["latency_ns"]["p50"] / 1e3, P99: report["latency_ns"]["p99"] / 1e3}
 
 
+def flood_rate(case: Flood, report: Report) -> Figures:
+    """What each member has received, over the time that the slowest took."""
+    first = report["members"][0]
+    if first["messages"] == 0:
+        raise Void("no message was sent: raise --duration")
+    took = max(member["elapsed_ns"] for member in report["members"]) / 1e9
+    return {case.figure: (first["messages"] if case.figure == MESSAGES
+                          else first["bytes"] / 1e6) / took}
+
+
 def in_flight_figures(case: InFlight, datagrams: Callable[[], int],
                       send: Callable[[bool], Report]) -> Figures:
     """Measures a case by send(False). send(True) sends a single message: its datagrams are those of
@@ -245,13 +255,10 @@ class Daemons(Contender):
         before = self.bed.cluster.cpu_seconds(*self.hosts)
         report = self._group([sender] * case.senders + [["receive"]] * case.receivers, seconds)
         cpu_seconds = self.bed.cluster.cpu_seconds(*self.hosts) - before
-        first = report["members"][0]
-        if first["messages"] == 0:
-            raise Void("no message was sent: raise --duration")
-        took = max(member["elapsed_ns"] for member in report["members"]) / 1e9
-        amount = first["messages"] if case.figure == MESSAGES else first["bytes"] / 1e6
-        return {case.figure: amount / took,
-                **({CPU: cpu_seconds * 1e6 / first["messages"]} if case.cpu else {})}
+        figures = flood_rate(case, report)
+        if case.cpu:
+            figures[CPU] = cpu_seconds * 1e6 / report["members"][0]["messages"]
+        return figures
 
     def _group(self, commands: list[list[str]], seconds: float) -> Report:
         """Runs a command on each host. Checks every member's report, and returns the first."""

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import paths  # before the modules that need it
 import charts
+import headline
 import results
 import tables
 from results import Results
@@ -24,8 +25,6 @@ from sections import SECTIONS
 RESULT = "perf/results/performance.json"
 PAGE, FURTHER, IMAGES = "docs/performance.md", "docs/reference/measurements.md", "docs/img"
 PAGES = (PAGE, FURTHER, "docs/internals/counts.md")
-# How many of the cases in which a peer is ahead the README names.
-DEFEATS = 3
 
 
 def require_whole(found: Results) -> None:
@@ -67,19 +66,13 @@ def origins(found: Results) -> str:
 
 def readme(root: Path, found: Results, machine: str) -> str:
     """README.md, with the text between each pair of markers written anew."""
-    first = (f"{tables.markdown(charts.headline(found, charts.FIRST_SCREEN))}\n\n"
-             "Three nodes with encryption, in network namespaces that share "
-             f"{machine.partition(',')[0]}. [More figures](#speed).")
-    further = (f"{tables.markdown(charts.headline(found, charts.FURTHER))}\n\n"
-               f"The peers are furthest ahead here:\n\n{charts.peers_ahead(found, DEFEATS)}")
     text = (root / "README.md").read_text(encoding="utf-8")
-    for name, block in (("headline", first), ("further figures", further)):
+    for name, block in headline.blocks(found, machine).items():
         begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
         head, _, rest = text.partition(begin)
         if end not in rest:
             raise ValueError(f"README.md has no markers for the {name}")
-        remark = "\n\n† varied by more than 15 %." * ("†" in block)
-        text = f"{head}{begin}{block}{remark}\n{rest[rest.index(end):]}"
+        text = f"{head}{begin}{block}\n{rest[rest.index(end):]}"
     return text
 
 

@@ -5,9 +5,10 @@ import enum
 import os
 import subprocess
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import product
 from pathlib import Path
 
 import netns
@@ -66,10 +67,20 @@ class Run:
 
     options: Options
     sheet: Sheet
+    # If it is set, only these pairs of a case and a system are measured.
+    narrowed: Collection[tuple[str, str]] | None = None
 
     def turns(self, usual: int = 5) -> range:
         """In each turn every system is measured once, so a drift of the machine hits all alike."""
         return range(self.options.runs or (1 if self.options.quick else usual))
+
+    def headline_turns(self, cases: Iterable[str], systems: Iterable[str],
+                       usual: int = 5) -> list["Run"]:
+        """A run for each turn. Those beyond the usual ones measure only the README's figures: these
+        cases of these systems."""
+        further = replace(self, narrowed=set(product(cases, systems)))
+        return [self if turn in self.turns(usual) else further
+                for turn in self.turns(HEADLINE_TURNS)]
 
     def seconds(self, usual: float) -> float:
         """The length of a sample."""
@@ -113,7 +124,8 @@ class Run:
 
     def wants(self, case: str, system: str) -> bool:
         only = self.options.only
-        return self.options.rows in case and (only is None or system in only)
+        return (self.options.rows in case and (only is None or system in only)
+                and (self.narrowed is None or (case, system) in self.narrowed))
 
     @contextmanager
     def attempt(self, cases: Iterable[str], system: str) -> Iterator[None]:

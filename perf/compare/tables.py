@@ -79,6 +79,12 @@ def noise_ms(section: Section, sheet: Sheet) -> float | None:
     return max(section.noise_ms, sheet.stalls.get("longest_ms", 0), *calm)
 
 
+def is_noise(section: Section, sheet: Sheet, case: str, cell: Cell, figure: str) -> bool:
+    noise = noise_ms(section, sheet)
+    return (noise is not None and is_pause(figure) and case != NO_FAULT
+            and cell.median is not None and cell.median <= noise)
+
+
 def constants(section: Section, sheet: Sheet) -> dict[str, float]:
     """The figures that are the same for every system in three or more cases, and in all."""
     if section.columns is not Columns.FIGURES or len(sheet.samples) < 3:
@@ -97,15 +103,13 @@ def cells(section: Section, sheet: Sheet, digits: int = DIGITS,
     """`hidden` names cases, systems and figures that get no line or column."""
     def value(case: str, system: str, figure: str) -> str:
         cell = sheet.cell(case, system, figure)
-        is_noise = (noise is not None and is_pause(figure) and case != NO_FAULT
-                    and cell.median is not None and cell.median <= noise)
-        return NOISE if is_noise else cell.text(digits)
+        return NOISE if is_noise(section, sheet, case, cell, figure) else cell.text(digits)
 
     def compared(case: str, ratio: Ratio, figures: list[str]) -> str:
         return joined(verdict(sheet.cell(case, ratio.system, figure),
                               sheet.cell(case, ratio.other, figure), figure) for figure in figures)
 
-    noise, hidden = noise_ms(section, sheet), set(hidden)
+    hidden = set(hidden)
     systems = {system: title for system, title in section.systems.items()
                if sheet.has(system) and system not in hidden}
     if section.columns is Columns.FIGURES:

@@ -3,17 +3,19 @@
 
 from sections import (aeron, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync, examples,
                       failover, instructions, large, leader, locks, majority, overload, pacing,
-                      replicas, service, xdp)
+                      rdma_daemons, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
-    corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
-    corosync.APIS, corosync.NETWORK,
+    # These come first, so that an interrupted run has the README's headline.
+    corosync.DEFAULT, failover.FAILOVER, bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
+    corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
+    corosync.NETWORK,
     aeron.ANSWERS, aeron.RATES,
-    xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA, bulk.BULK,
-    bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
+    xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING, locks.LOCKS,
-    *failover.SECTIONS, large.LARGE,
+    failover.LASTING_FAULTS, failover.UNTIDY, failover.RECOVERY, failover.SOAK, failover.ALARMS,
+    large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
     replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,

@@ -14,7 +14,7 @@ from byte_counts import COPIES, ByteCounts
 from callgrind import Counter
 from cpg_load import MESSAGES
 from results import Figures
-from section import BASELINE, CORONET, HEADLINE_S, HEADLINE_TURNS, Ratio, Run, Section, Skipped
+from section import BASELINE, CORONET, HEADLINE_S, Ratio, Run, Section, Skipped
 from sections.bypass import two_cpus
 from sections.corosync import GCM
 from stream_load import ANSWER, Memif, embedded_kind
@@ -37,6 +37,13 @@ class Mtu:
 
 
 MTUS = (Mtu(1500, 1408, 2048), Mtu(9000, 8896, 10240))
+
+
+def flood(cipher: str, mtu: Mtu, size: str) -> str:
+    return f"{cipher}, MTU {mtu.ip}, {size}"
+
+
+HEADLINE = flood(AES_GCM, MTUS[0], "64 KiB")
 
 
 def nodes(run: Run, bed: Testbed, build: str, cipher: str, mtu: Mtu,
@@ -88,17 +95,17 @@ def one_turn(run: Run, system: str, contender: Memif, loads: dict[str, str]) -> 
 
 def bulk(run: Run) -> None:
     with hosts() as bed:
-        for _ in run.turns(HEADLINE_TURNS):
+        for turn in run.headline_turns([HEADLINE], (FLOOR, CORONET)):
             for cipher in (CLEAR, AES_GCM, CBC):
                 for mtu in MTUS:
-                    loads = {f"{cipher}, MTU {mtu.ip}, {name}": str(size)
+                    loads = {flood(cipher, mtu, name): str(size)
                              for name, size in SIZES.items() if mtu is MTUS[0] or name == "64 KiB"}
                     if cipher != CBC:
-                        one_turn(run, FLOOR, floor(run, bed, cipher, mtu), loads)
+                        one_turn(turn, FLOOR, floor(run, bed, cipher, mtu), loads)
                     if mtu is MTUS[0] and cipher != CLEAR:  # the section dpdk has that answer
                         loads[f"{cipher}, an answer of 64 B"] = ANSWER
                     for system, build in run.builds().items():
-                        one_turn(run, system, nodes(run, bed, build, cipher, mtu), loads)
+                        one_turn(turn, system, nodes(run, bed, build, cipher, mtu), loads)
 
 
 def counts_of(run: Run, bed: Testbed, build: str, cipher: str) -> Figures:
@@ -132,7 +139,7 @@ def counts(run: Run) -> None:
 
 COUNTS = Section("bulk-counts", "an embedded node's work for a byte of a 64 KiB message", counts,
                  60, {BASELINE: "baseline", CORONET: "Coronet"})
-BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 360,
+BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 240,
                {FLOOR: "the floor", BASELINE: "baseline", CORONET: "Coronet"},
                (Ratio("against the floor", CORONET, FLOOR),
                 Ratio("against the baseline", CORONET, BASELINE)))

@@ -7,7 +7,6 @@ import time
 from functools import partial
 
 import guest
-import kernel
 import rdma_streams
 from checks import Failed
 from durable_book import Program
@@ -15,7 +14,8 @@ from guest_ring import NODES
 from rdma_ring import address
 from rdma_streams import CBC, CLEAR, GCM, Ring
 from results import Figures
-from section import BASELINE, CORONET, Ratio, Run, Section, Skipped, Void
+from section import BASELINE, CORONET, Ratio, Run, Section, Void
+from sections.bypass import soft_roce
 
 CIPHERS = {CLEAR: "in the clear", GCM: "AES-GCM", CBC: "aes256, sha256"}
 WRITE, MESSAGE = "a durable write of 256 KiB to two peers", "messages of 64 KiB"
@@ -92,19 +92,14 @@ def one_ring(run: Run, ring: Ring, system: str, with_writes: bool) -> None:
 
 def measure(run: Run) -> None:
     run.program("apps/bench/suite/durable-writes")
-    try:
-        kernel.need("ib_send_bw", "perftest")
-        with guest.Guest() as host:
-            host.run(["vmctl", "rxe", str(len(NODES))])
-            for turn in run.turns(3):
-                run.record(f"{MESSAGE}, {CIPHERS[CLEAR]}", PERFTEST, partial(send_bw, host))
-                for cipher in CIPHERS:
-                    for system, build in run.builds().items():
-                        # The writes take most of the time, and their counts hardly vary.
-                        one_ring(run, Ring(host, build, f"{system}-{cipher}-{turn}", cipher),
-                                 system, with_writes=turn == 0)
-    except kernel.Unavailable as reason:
-        raise Skipped(f"there is no guest: {reason}") from None
+    with soft_roce(len(NODES), "ib_send_bw") as host:
+        for turn in run.turns(3):
+            run.record(f"{MESSAGE}, {CIPHERS[CLEAR]}", PERFTEST, partial(send_bw, host))
+            for cipher in CIPHERS:
+                for system, build in run.builds().items():
+                    # The writes take most of the time, and their counts hardly vary.
+                    one_ring(run, Ring(host, build, f"{system}-{cipher}-{turn}", cipher),
+                             system, with_writes=turn == 0)
     run.note("Tokens and heartbeats go by the clock, so a slow guest has more for each write.")
 
 

@@ -4,6 +4,8 @@
 import os
 import re
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
@@ -64,20 +66,28 @@ def dpdk_hop(run: Run) -> None:
                 run.record(HOP, system, partial(hop_p50, output, variant))
 
 
+@contextmanager
+def soft_roce(devices: int, *perftests: str) -> Iterator[guest.Guest]:
+    """A guest with so many devices. Without it, or these programs, the section is skipped."""
+    try:
+        for program in perftests:
+            kernel.need(program, "perftest")
+        with guest.Guest() as host:
+            host.run(["vmctl", "rxe", str(devices)])
+            yield host
+    except kernel.Unavailable as reason:
+        raise Skipped(f"there is no guest: {reason}") from None
+
+
 def rdma(run: Run) -> None:
     rounds = 200 if run.options.quick else rdma_ring.HOP_ROUNDS
     argv = [run.program("perf/rdma-hop"), rdma_ring.address(1), rdma_ring.address(2), str(rounds),
             "rdma, spin"]
-    try:
-        kernel.need("ib_write_lat", "perftest")
-        with guest.Guest() as host:
-            host.run(["vmctl", "rxe", "2"])
-            for _ in run.turns(HEADLINE_TURNS):
-                run.record(HOP, "perftest",
-                           lambda: {P50: rdma_ring.perftest(host, "ib_write_lat", rounds)})
-                run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
-    except kernel.Unavailable as reason:
-        raise Skipped(f"there is no guest: {reason}") from None
+    with soft_roce(2, "ib_write_lat") as host:
+        for _ in run.turns(HEADLINE_TURNS):
+            run.record(HOP, "perftest",
+                       lambda: {P50: rdma_ring.perftest(host, "ib_write_lat", rounds)})
+            run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
 
 
 DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 85,

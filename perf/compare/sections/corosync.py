@@ -5,9 +5,9 @@ from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 
-from cpg_load import (BENCH, SIZES, THREE, Daemons, Flood, Floor, InFlight, OpenLoop, RawUdp,
-                      on_three, one_turn)
-from section import BASELINE, CORONET, DAEMONS, HEADLINE_S, HEADLINE_TURNS, Ratio, Run, Section
+from cpg_load import (BENCH, SIZES, THREE, Case, Daemons, Flood, Floor, InFlight, OpenLoop,
+                      RawUdp, on_three, one_turn)
+from section import BASELINE, CORONET, DAEMONS, HEADLINE_S, Ratio, Run, Section
 from testbed import VETH, WIRE, Link, Setup, Testbed, init_command
 
 OWN = InFlight("own delivery", datagrams=True)
@@ -34,12 +34,13 @@ def default(run: Run) -> None:
     ciphers = {CORONET: setups[CORONET], "gcm": replace(setups[CORONET], extra=GCM)}
     on_veth = {system: replace(setup, link=VETH) for system, setup in ciphers.items()}
     floods = [ONE_SENDER["64 B"], ONE_SENDER["64 KB"]]
+    cases: list[Case] = [ANSWER, *floods]
     with Testbed(3) as bed:
-        for _ in run.turns(HEADLINE_TURNS):
-            one_turn(run, on_three(run, bed, setups), [ANSWER, *floods], HEADLINE_S)
+        for turn in run.headline_turns([case.name for case in cases], setups):
+            one_turn(turn, on_three(run, bed, setups), cases, HEADLINE_S)
             # The cipher's share of an answer is below the spread.
-            one_turn(run, on_three(run, bed, {"gcm": ciphers["gcm"]}), floods, HEADLINE_S)
-            one_turn(run, on_three(run, bed, on_veth), [LARGE_ON_VETH], 0.5)
+            one_turn(turn, on_three(run, bed, {"gcm": ciphers["gcm"]}), floods, HEADLINE_S)
+            one_turn(turn, on_three(run, bed, on_veth), [LARGE_ON_VETH], 0.5)
 
 
 def latency(run: Run) -> None:
@@ -114,7 +115,7 @@ RATIOS = (Ratio(), Ratio("against the baseline", other=BASELINE))
 
 DEFAULT = Section(
     "default", "as `coronet init` configures a ring: knet, encrypted; with AES-GCM",
-    default, 230, {**DAEMONS, "gcm": "Coronet, AES-GCM"}, RATIOS)
+    default, 220, {**DAEMONS, "gcm": "Coronet, AES-GCM"}, RATIOS)
 LATENCY = Section("latency", "one message in flight", latency, 35,
                   {**DAEMONS, "floor": "floor"}, RATIOS)
 # Near saturation a latency grows with the length of the sample, so it has no ratio to Corosync's.

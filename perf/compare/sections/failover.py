@@ -146,7 +146,7 @@ def alarms(run: Run) -> None:
 OURS = {system: DAEMONS[system] for system in (BASELINE, CORONET)}
 trial_section = partial(Section, systems=DAEMONS, columns=Columns.FIGURES)
 
-FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 110)
+FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 130)
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40, noise_ms=SLOW_SENDER_MS)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65,
                        noise_ms=SLOW_SENDER_MS)

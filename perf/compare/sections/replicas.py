@@ -15,8 +15,7 @@ import systems
 from checks import NotRun
 from machine import peak_mb
 from results import Figures
-from section import (BASELINE, CORONET, HEADLINE_S, HEADLINE_TURNS, NO_FAULT, P50, P99, Columns,
-                     Ratio, Run, Section)
+from section import BASELINE, CORONET, HEADLINE_S, NO_FAULT, P50, P99, Columns, Ratio, Run, Section
 from systems import HOSTS, System
 
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
@@ -71,10 +70,10 @@ def write_figures(system: System, case: str, seconds: float) -> Figures:
 Start = tuple[str, str, dict[str, object], list[str]]
 
 
-def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start], turns: int) -> None:
-    builds = run.builds()
+def take_turns(turns: list[Run], kinds: dict[str, type[System]], starts: list[Start]) -> None:
+    builds = turns[0].builds()
     kinds = kinds | dict.fromkeys(builds, systems.Coronet)
-    for _ in run.turns(turns):
+    for run in turns:
         for name, folder, options, cases in starts:
             todo = [case for case in cases if run.wants(case, name)]
             if name in kinds and todo:
@@ -89,14 +88,14 @@ def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start], tu
 
 def writes(run: Run) -> None:
     disk, cases = run.options.dir, [ONE, MANY, BULK]
-    take_turns(run, installed(run), [
+    take_turns(run.headline_turns([ONE], (CORONET, "libraft"), 3), installed(run), [
         (LIMIT, disk, {}, cases),
         (CORONET, disk, {}, cases),
         (BASELINE, disk, {}, cases),
         ("libraft", disk, {}, cases),
         ("embedded", disk, {}, cases),
         ("default", disk, {}, [ONE]),
-        ("etcd", disk, {"patient": 1}, cases)], HEADLINE_TURNS)
+        ("etcd", disk, {"patient": 1}, cases)])
 
 
 def variants(run: Run) -> None:
@@ -109,13 +108,13 @@ def variants(run: Run) -> None:
         kinds |= {"xdp": systems.OnXdp, "xdp-embedded": systems.EmbeddedOnXdp}
     except NotRun as reason:
         run.note(f"AF_XDP was left out: {reason}.")
-    take_turns(run, kinds, [
+    take_turns([run for _ in run.turns(3)], kinds, [
         ("xdp", disk, {}, [ONE, MANY]),
         ("xdp-embedded", disk, {}, [ONE, MANY]),
         (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
         (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
         ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
-        ("libraft", tmpfs, {}, [UNSYNCED])], 3)
+        ("libraft", tmpfs, {}, [UNSYNCED])])
 
 
 Fault = Callable[[System, int], None]
@@ -228,7 +227,7 @@ def restarts(run: Run) -> None:
 AGAINST_LIBRAFT = (Ratio("Coronet against libraft", other="libraft"),
                    Ratio("the same, embedded", "embedded", "libraft"))
 WRITES = Section(
-    "durable", "acknowledged writes beside libraft, etcd and the disk's limit", writes, 440,
+    "durable", "acknowledged writes beside libraft, etcd and the disk's limit", writes, 250,
     {LIMIT: "the limit", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
     (*AGAINST_LIBRAFT, Ratio("Coronet against the limit", other=LIMIT),

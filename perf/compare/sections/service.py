@@ -17,7 +17,7 @@ from console import Console
 from machine import peak_mb
 from paths import ROOT
 from results import Figures
-from section import BASELINE, CORONET, HEADLINE_TURNS, P50, P99, Columns, Ratio, Run, Section, Void
+from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section, Void
 from sections.replicas import ELECTION_S, MANY, ONE, PAUSE, RATE, SMALL, installed
 from systems import CLIENT, HOSTS, Service, System
 
@@ -88,15 +88,15 @@ def etcd_turn(run: Run, system: systems.EtcdService, with_kill: bool) -> None:
 def requests(run: Run) -> None:
     build, folder = run.options.build, run.options.dir
     has_etcd = "etcd" in installed(run) and "etcd" in (run.options.only or ["etcd"])
-    for turn in run.turns(HEADLINE_TURNS):
+    for number, turn in enumerate(run.headline_turns([ONE], (CORONET, "etcd"), 3)):
         with run.attempt(WINDOWS, CORONET), Service(build, folder) as ours:
-            coronet_turn(run, ours)
+            coronet_turn(turn, ours)
         if run.options.baseline:
             with run.attempt(WINDOWS, BASELINE), Service(run.options.baseline, folder) as old:
                 baseline_turn(run, old)
         if has_etcd:
             with run.attempt(WINDOWS, "etcd"), systems.EtcdService(build, folder) as theirs:
-                etcd_turn(run, theirs, turn == 0)
+                etcd_turn(turn, theirs, number == 0)
 
 
 def beside(run: Run, system: Service, pid: int) -> Figures:
@@ -162,7 +162,7 @@ def bystanders(run: Run) -> None:
 
 
 REQUESTS = Section(
-    "service", "requests from another host over TLS, beside etcd", requests, 250,
+    "service", "requests from another host over TLS, beside etcd", requests, 170,
     {"etcd": "etcd", "etcd-cleartext": "etcd without TLS", OWN: "a replica's own write",
      BASELINE: "baseline", CORONET: "Coronet"},
     (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN),

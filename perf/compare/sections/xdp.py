@@ -11,7 +11,7 @@ import hugepages
 import netns
 from cpg_load import SIZES
 from results import Figures
-from section import CORONET, HEADLINE_S, HEADLINE_TURNS, Columns, Run, Section, Skipped
+from section import CORONET, HEADLINE_TURNS, Columns, Run, Section, Skipped
 from sections.aeron import NO_OFFLOAD, ROUND_TRIP
 from sections.bypass import two_cpus
 from sections.failover import BRIEF, OURS
@@ -22,6 +22,7 @@ from trials import Case, run_trials
 
 # For two nodes: DPDK's buffers, the control plane's, and a client's queues.
 HUGEPAGES_MIB = 384
+DAEMON_KILLED = "a daemon on AF_XDP"
 
 
 class BareDevice(Contender):
@@ -56,10 +57,10 @@ def xdp(run: Run) -> None:
         with hugepages.reserved(HUGEPAGES_MIB) as has_pages:
             if not has_pages:
                 raise Skipped(f"{HUGEPAGES_MIB} MiB of hugepages cannot be reserved")
-            for _ in run.turns(HEADLINE_TURNS):
+            for _ in run.turns():
                 for name, contender in every.items():
                     loads = {ROUND_TRIP: ANSWER, **({} if name == "bare" else floods)}
-                    one_turn(run, {name: contender}, 2, loads, HEADLINE_S / 2)
+                    one_turn(run, {name: contender}, 2, loads, 0.5)
                     bed.detach_xdp()
 
 
@@ -86,16 +87,17 @@ def kills(run: Run) -> None:
 
     kinds = {build: netns.CoronetXdp.of_build(build)
              for build in (run.options.build, run.options.baseline) if build}
-    case = partial(Case, alone=(CORONET,), turns=HEADLINE_TURNS, systems=(CORONET,))
+    case = partial(Case, alone=(CORONET,), turns=5, systems=(CORONET,))
     run_trials(run, [
-        case("a daemon on AF_XDP", 3, lambda subject: faults.node_lost(on_xdp(subject), 3)),
+        case(DAEMON_KILLED, 3, lambda subject: faults.node_lost(on_xdp(subject), 3),
+             turns=HEADLINE_TURNS),
         case("an embedded node on AF_XDP", 3, lambda subject: embedded_killed(on_xdp(subject))),
         case("an embedded node on sockets", 3, embedded_killed)], BRIEF)
 
 
 KILLS = Section("kills", "a node on AF_XDP, or an embedded one, is killed", kills, 60, OURS,
                 columns=Columns.FIGURES)
-XDP = Section("xdp", "AF_XDP on the hosts' own interfaces, beside Aeron", xdp, 300, {
+XDP = Section("xdp", "AF_XDP on the hosts' own interfaces, beside Aeron", xdp, 120, {
     "bare": "the bare device",
     "aeron": "Aeron, invoker",
     "sockets": "Coronet on sockets, embedded, `udp_offload: no`",

@@ -35,13 +35,18 @@ def group(ring: Ring, bench: str, commands: list[list[str]]) -> Report:
     return reports[0]
 
 
+def duration(run: Run) -> str:
+    """A quick run's sample would end within the warm-up."""
+    return f"--duration={run.options.duration or HEADLINE_S}"
+
+
 def answer(run: Run, ring: Ring) -> Figures:
-    sender = ["pingpong", f"--duration={run.seconds(HEADLINE_S)}", "--warmup=10"]
+    sender = ["pingpong", duration(run), "--warmup=10"]
     return percentiles(group(ring, run.program(BENCH), [sender, ["echo"], ["receive"]]))
 
 
 def flood(run: Run, ring: Ring, case: Flood) -> Figures:
-    sender = ["throughput", f"--size={case.size}", f"--duration={run.seconds(HEADLINE_S)}"]
+    sender = ["throughput", f"--size={case.size}", duration(run)]
     return flood_rate(case, group(ring, run.program(BENCH), [sender, ["receive"], ["receive"]]))
 
 

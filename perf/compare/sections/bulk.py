@@ -95,7 +95,7 @@ def one_turn(run: Run, system: str, contender: Memif, loads: dict[str, str]) -> 
 
 def bulk(run: Run) -> None:
     with hosts() as bed:
-        for turn in run.headline_turns([HEADLINE], (FLOOR, CORONET)):
+        for turn in run.headline_turns([HEADLINE], (FLOOR, CORONET), 3):
             for cipher in (CLEAR, AES_GCM, CBC):
                 for mtu in MTUS:
                     loads = {flood(cipher, mtu, name): str(size)
@@ -139,7 +139,7 @@ def counts(run: Run) -> None:
 
 COUNTS = Section("bulk-counts", "an embedded node's work for a byte of a 64 KiB message", counts,
                  60, {BASELINE: "baseline", CORONET: "Coronet"})
-BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 240,
+BULK = Section("bulk", "long and encrypted messages on DPDK's memif, beside a floor", bulk, 180,
                {FLOOR: "the floor", BASELINE: "baseline", CORONET: "Coronet"},
                (Ratio("against the floor", CORONET, FLOOR),
                 Ratio("against the baseline", CORONET, BASELINE)))

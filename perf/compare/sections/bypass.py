@@ -84,7 +84,7 @@ def rdma(run: Run) -> None:
     argv = [run.program("perf/rdma-hop"), rdma_ring.address(1), rdma_ring.address(2), str(rounds),
             "rdma, spin"]
     with soft_roce(2, "ib_write_lat") as host:
-        for _ in run.turns(HEADLINE_TURNS):
+        for _ in run.turns():
             run.record(HOP, "perftest",
                        lambda: {P50: rdma_ring.perftest(host, "ib_write_lat", rounds)})
             run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))

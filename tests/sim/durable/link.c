@@ -92,7 +92,9 @@ static void note_message(const struct slot *s, const struct event *e)
 {
 	static const char *const kinds[] = {"", "PROPOSE", "ANSWER", "NOTICE", "WRITES", "READ",
 		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY",
-		"CHECK", "DIGEST", "VERDICTS", "PROPOSE_DIRECT", "POSITION", "PROPOSE_SERVICE"};
+		"CHECK", "DIGEST", "VERDICTS", "PROPOSE_DIRECT", "POSITION", "PROPOSE_SERVICE",
+		"PROPOSE_UPGRADE", "UPGRADE_REPLY"};
+	_Static_assert(CN_ARRAY_LEN(kinds) == CN_DURABLE_N_KINDS, "each kind has a name");
 	const uint64_t *fields = e->data + sizeof(struct cn_durable_header) / sizeof(uint64_t);
 	struct cn_durable_msg m;
 
@@ -104,11 +106,18 @@ static void note_message(const struct slot *s, const struct event *e)
 	}
 }
 
-/** Only an election after reboots without syncs may begin a loss; the history restarts there. */
+/**
+ * Only an election after reboots without syncs may begin a loss; the history restarts there. A
+ * replica that lags may see that election once the history has gone on, which then has lost
+ * nothing.
+ */
 static void check_rollback(const struct slot *s)
 {
 	const struct cn_durable_election *e = &s->d->election;
 
+	if (run.history.n != 0 && run.history.at[run.history.n - 1].epoch >= e->epoch) {
+		return;
+	}
 	for (uint32_t i = 0; i < e->n_ballots; i++) {
 		if (e->ballots[i].answer.mark == CN_MARK_REBOOT && e->epoch > run.first_epoch &&
 			!is_replaced(s)) {

@@ -6,13 +6,14 @@
 #define WATCH_TOKENS 5u
 #define WRITE_TOKENS 40u
 
-static struct slot *best_directory(void)
+static struct slot *best_directory(bool differs)
 {
 	struct slot *best = NULL;
 
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		if (s->d != NULL && s->d->log.last.index != 0 &&
-			s->d->apply.phase == CN_STATE_WHOLE &&
+			(differs ? s->d->log.stored.differs
+				 : s->d->apply.phase == CN_STATE_WHOLE) &&
 			(best == NULL ||
 				cn_durable_is_later(&s->d->log.last, &best->d->log.last))) {
 			best = s;
@@ -39,8 +40,8 @@ void operator_recover(void)
 {
 	struct slot *s;
 
-	/* The others run on, as at a main site that comes back. */
-	while ((s = best_directory()) != NULL) {
+	/* The others run on, as at a main site that comes back. An odd state is the last resort. */
+	while ((s = best_directory(false)) != NULL || (s = best_directory(true)) != NULL) {
 		note(s, "is RECOVERED");
 		process_end(s, false);
 		if (disk_recover(s)) {

@@ -28,6 +28,11 @@ static void warn(const struct cn_offline *dir, uint32_t id)
 		"least.\nStop the other replicas first, and move their directories aside before "
 		"they start again.\n",
 		id, found->last.index, cn_replica_cmd_time(found->last.time_ns, time));
+	if (found->state.differs) {
+		(void)cn_replica_cmd_fail(
+			"its state differed from the majority's, and would become "
+			"the group's; prefer another replica, a mirror or a backup");
+	}
 	if (found->salvaged) {
 		(void)cn_replica_cmd_fail(
 			"%s; the snapshot will be deleted, so keep a copy. The program must have "

@@ -13,6 +13,7 @@ from chain import FIRST_HOST, PATIENCE, PORT, Chain
 from checks import expect, expect_equal, expect_safe
 from commands import Command, replay
 from dpdk_ring import dpdk_on_hugepages
+from replica_tool import replica
 
 HOUR_MS, TIMER = 3600000, 3
 PROBE = """
@@ -54,6 +55,8 @@ def other_timers(args, **settings):
         g.admin(2, "snapshot", f"--timeout={PATIENCE}", "ledger")
         call_and_expect_no_timer()
         g.kill(1)
+        for verb in "verify", "recover":
+            replica(args, verb, g.directory(1), status=2, says="differed from the majority's")
         g.start(1)
         g.running[1].wait_ready(3)
         g.kill(2)

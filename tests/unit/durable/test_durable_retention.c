@@ -114,6 +114,43 @@ static void a_small_disk_gets_its_snapshot_early(void **state)
 	assert_int_equal(a->n_snapshots, cn_bed_status(a).counters.snapshots_taken);
 }
 
+/** A peer or a mirror that has been sent a snapshot may otherwise hold as much log as that. */
+static void the_log_for_a_peer_leaves_room(void **state)
+{
+	(void)state;
+	begin_with_large_state();
+	assert_true(cn_durable_hold_limit(a->d) > STATE_LEN);
+	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN);
+	cn_bed_run(CN_SEC(2));
+	assert_in_range(cn_durable_hold_limit(a->d), 1, STATE_LEN / 2);
+}
+
+/** A's snapshots are slow, so its log waits for them. That is a full disk only if they fail. */
+static void a_log_that_waits_for_a_snapshot_is_not_full(void **state)
+{
+	bool has_waited = false;
+
+	(void)state;
+	begin_with_large_state();
+	/* As in the product, the log has four segments at least, and an append fits into one. */
+	a->d->host.limits.log_min = 4 * bed.segment_len;
+	a->d->host.limits.batch = bed.segment_len / 4;
+	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN);
+	cn_bed_run(CN_SEC(2));
+	a->disk_delay = CN_MS(1);
+	for (uint32_t i = 0; i < 300; i++) {
+		write_some(b, 1, 7000);
+		cn_bed_run(CN_MS(1));
+		has_waited |= cn_durable_room_holds_log(a->d);
+		assert_false(a->d->log.full);
+	}
+	assert_true(has_waited);
+	a->refuses_snapshots = true;
+	write_some(b, 100, 7000);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(a, DISK_FULL);
+}
+
 static void spare_segments_give_way_to_a_snapshot(void **state)
 {
 	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
@@ -143,6 +180,8 @@ int main(int argc, char **argv)
 		TEST(a_received_snapshot_outdates_positions),
 		TEST(a_new_voter_counts_at_the_next_trim),
 		TEST(a_small_disk_gets_its_snapshot_early),
+		TEST(the_log_for_a_peer_leaves_room),
+		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(spare_segments_give_way_to_a_snapshot),
 	};
 

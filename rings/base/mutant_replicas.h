@@ -188,6 +188,7 @@
 	X(fitness_any_donor, "a replica asks a peer that differs for its snapshot") \
 	X(fitness_odd_leads, "a replica that differs stays the sequencer") \
 	X(fitness_odd_keeps_sessions, "nobody ends the sessions of a replica that differs") \
+	X(fitness_check_keeps_sessions, "only a report shows that a session's owner differs") \
 	X(fitness_uncompared_fires, "timers fire before the replay is compared") \
 	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \

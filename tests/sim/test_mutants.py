@@ -383,6 +383,7 @@ MUTANTS = {
     "fitness_any_donor": "odd_replica_is_not_asked",
     "fitness_odd_leads": "odd_sequencer_resigns",
     "fitness_odd_keeps_sessions": "others_end_the_odd_replicas_sessions",
+    "fitness_check_keeps_sessions": "check_alone_frees_the_odd_replicas_sessions",
     "fitness_uncompared_fires": "V4",
     "fitness_uncompared_backs_up": "backup_waits_for_the_comparison",
     "fitness_snapshot_acquits": "odd_snapshot_is_replaced_at_the_start",

@@ -199,7 +199,9 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 	const struct cn_durable_report *r = p != NULL ? cn_durable_report_of(d, p) : NULL;
 
 	if (r == NULL) {
-		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id);
+		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id) &&
+		       (cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) ||
+			       CN_MUTANT(fitness_check_keeps_sessions));
 	}
 	/*
 	 * The reason decides, since release 0.5.0 serves although it differs. A report's age is

@@ -162,6 +162,16 @@ static void odd_sequencer_resigns(void **state)
 	assert_works(x);
 }
 
+/** Otherwise every timer would wait for a stand-in. */
+static void first_fit_voter_leads_an_ordered_epoch(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_true(cn_durable_standing(a->d).leads);
+	make_odd(a);
+	assert_true(cn_durable_standing(b->d).leads && !cn_durable_standing(c->d).leads);
+}
+
 static void two_odd_replicas_take_no_turns(void **state)
 {
 	uint64_t epoch;
@@ -331,6 +341,21 @@ static void check_bars_only_a_minority(void **state)
 	assert_reason(c, NONE);
 	tell(c, CN_DIFFERENCE_NONE);
 	assert_reason(b, DIFFERS);
+}
+
+/** The daemons of release 0.3.0 pass no reports on, so only the check tells the peers. */
+static void check_alone_frees_the_odd_replicas_sessions(void **state)
+{
+	(void)state;
+	cn_bed_service_open(3);
+	bed.has_no_reports = true;
+	start_all();
+	connect_to(y, c, CONFIG(.name = "y", .session_timeout_ms = 6000));
+	assert_int_equal(report(a).sessions, 1);
+	y->polls = false;
+	tell(c, CN_DIFFERENCE_ODD);
+	cn_bed_serve(CN_SEC(10));
+	assert_int_equal(report(a).sessions, 0);
 }
 
 static void odd_own_state_is_replaced_at_the_start(void **state)
@@ -528,6 +553,7 @@ int main(int argc, char **argv)
 		PLAY(others_end_the_odd_replicas_sessions),
 		PLAY(failing_handshakes_turn_the_balancer_away),
 		DIRECT_PLAY(odd_sequencer_resigns),
+		ORDERED_PLAY(first_fit_voter_leads_an_ordered_epoch),
 		DIRECT_PLAY(two_odd_replicas_take_no_turns),
 		PLAY(restart_of_the_peers_acquits_nobody),
 		PLAY(restart_beside_a_second_odd_replica_acquits_nobody),
@@ -538,6 +564,7 @@ int main(int argc, char **argv)
 		PLAY(snapshot_from_before_the_odd_run_is_kept),
 		PLAY(sole_voter_takes_its_odd_snapshot),
 		PLAY(check_bars_only_a_minority),
+		PLAY(check_alone_frees_the_odd_replicas_sessions),
 		PLAY(odd_own_state_is_replaced_at_the_start),
 		PLAY(empty_twin_never_outranks_the_voter),
 		PLAY(copied_twin_never_outranks_the_voter),

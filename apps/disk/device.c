@@ -163,8 +163,9 @@ int cn_device_open(int dir_fd)
 		if (ids[0] != 0) {
 			cn_disk_exit(CN_EXIT_REFUSED,
 				"device=%s is not this node's volume; check the name, which a "
-				"reboot can change. If the device was replaced or erased, remove "
-				"the file `device`, and the other nodes fill it",
+				"reboot can change. If the device was replaced, erased or put back "
+				"from an earlier disk's snapshot, erase it and remove the file "
+				"`device`, and the other nodes fill it",
 				cn_settings.device);
 		}
 		require_blank_device();

@@ -23,8 +23,7 @@
  */
 int cn_device_open(int dir_fd);
 
-/** Makes the device's earlier snapshots foreign: their checkpoints are another log's. @role owner
- */
+/** Makes the device's earlier snapshots foreign, as those of another log. @role owner */
 void cn_device_renew_id(int dir_fd);
 
 /** @return the unit in which the device erases [bytes] @role owner */

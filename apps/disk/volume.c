@@ -369,6 +369,11 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 	*ret = cn_index_open(dir_fd);
 	len = open_volume();
 	cn_disk_require(fsync(dir_fd) == 0, "open the volume");
+	/* Without its log, the node may be filled from another history. */
+	if (len != 0 && ret->form != CN_INDEX_EMPTY && is_device() &&
+		!replica_has("replica.state")) {
+		cn_device_renew_id(dir_fd);
+	}
 	if (len != 0 && ret->checkpoint.index != 0 && is_device()) {
 		return resume_device(ret);
 	}
@@ -389,6 +394,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 		}
 		if (!replica_has("segment-")) {
 			if (is_device()) {
+				cn_device_write_checkpoint(&(struct cn_checkpoint){0});
 				cn_device_renew_id(dir_fd);
 			}
 			cn_volume_sync();

@@ -107,6 +107,26 @@ def a_device_from_before_the_disk_grew(disk, _args):
         volumes.expect_alarms(0, 1, 0)
 
 
+def expect_refusal(disk, node):
+    server = disk.cluster.popen(node, disk.command(node), disk.cluster.nodes[node].kind.load_env(),
+                                stderr=subprocess.PIPE, text=True)
+    expect_safe("is not this node's volume" in server.communicate(timeout=30)[1],
+                "the device is not refused")
+
+
+def a_device_from_before_its_log_was_lost(disk, _args):
+    """The node cannot know whether it has been filled from the same history."""
+    with Volumes(disk, [2]) as volumes:
+        copies = old_copies(volumes, 2)
+        volumes.stop(2)
+        shutil.rmtree(disk.file(2, "replica"))
+        disk.start(2)
+        volumes.verify()
+        volumes.stop(2)
+        volumes.put_back(copies)
+        expect_refusal(disk, 2)
+
+
 def a_device_from_before_its_adoption(disk, args):
     """Its label names a later write than the new disk has."""
     with Volumes(disk, [1]) as volumes:
@@ -122,10 +142,7 @@ def a_device_from_before_its_adoption(disk, args):
         volumes.write(1, 0, 4096)
         volumes.stop(1)
         volumes.put_back(copies)
-        server = disk.cluster.popen(1, disk.command(1), disk.cluster.nodes[1].kind.load_env(),
-                                    stderr=subprocess.PIPE, text=True)
-        expect_safe("is not this node's volume" in server.communicate(timeout=30)[1],
-                    "the device is not refused")
+        expect_refusal(disk, 1)
 
 
 def three_old_volumes_lose_nothing(disk, _args):
@@ -235,7 +252,8 @@ def main():
     short = [the_log_repairs_them, later_writes_do_not_hide_it, kills_raise_no_alarm,
              power_failures_raise_no_alarm]
     long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
-            a_device_from_before_its_adoption, three_old_volumes_lose_nothing]
+            a_device_from_before_its_adoption, a_device_from_before_its_log_was_lost,
+            three_old_volumes_lose_nothing]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
                        for function in short + long * args.full])
 

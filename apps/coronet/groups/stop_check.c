@@ -69,16 +69,22 @@ static struct replies replies_of(const struct cn_status *s, const struct cn_repl
 	return ret;
 }
 
-static bool keeps_admitting_replica(const struct cn_status *s, const struct cn_replica_group *g,
-	const struct cn_stop_question *q)
+/** Where no replica admits clients, a stop makes nothing worse, and a restart may mend it. */
+static bool stops_last_admitting_replica(const struct cn_status *s,
+	const struct cn_replica_group *g, const struct cn_stop_question *q)
 {
+	bool stops_one = false;
+
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
-		if (!cn_ids_has(q->nodes.id, q->nodes.n, r->node) &&
-			cn_replica_query_is_fit(s, r, CN_DUTY_ADMIT)) {
-			return true;
+		if (!cn_replica_query_is_fit(s, r, CN_DUTY_ADMIT)) {
+			continue;
 		}
+		if (!cn_ids_has(q->nodes.id, q->nodes.n, r->node)) {
+			return false;
+		}
+		stops_one = true;
 	}
-	return false;
+	return stops_one;
 }
 
 static enum cn_stop_answer check_group(const struct cn_status *s, const struct cn_replica_group *g,
@@ -102,7 +108,7 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 			cn_replica_output_causes(s, g).text);
 		return CN_STOP_NO;
 	}
-	if (left >= majority && !keeps_admitting_replica(s, g, q)) {
+	if (left >= majority && stops_last_admitting_replica(s, g, q)) {
 		(void)fprintf(out,
 			"Group \"%s\" would have no replica that clients can connect to.%s\n",
 			g->name, cn_replica_output_causes(s, g).text);

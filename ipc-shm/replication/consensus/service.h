@@ -39,7 +39,7 @@ struct cn_durable_standing {
 /** Which of the clients that a replica is set up for can complete a TLS handshake. */
 enum cn_handshakes {
 	CN_HANDSHAKES_ALL,
-	CN_HANDSHAKES_SOME, /**< those with a key, but none with a certificate */
+	CN_HANDSHAKES_SOME, /**< those with a key, or of clients that trust a cross-signed root */
 	CN_HANDSHAKES_NONE
 };
 

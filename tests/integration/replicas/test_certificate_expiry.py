@@ -99,11 +99,35 @@ def cross_signed(args):
         own, _, root = chain_of(g)
         cross = g.issue("root", issuer=pki.Certificate(g.dir, "old root"), is_ca=True, renews=root,
                         days=PAST)
-        install(g, own, g.ca, chain=own.chain + cross.pem)
-        begin(g)
-        finds(g, "replica_expiry", "CN=root", "has expired")
+        for leaf in own, g.issue("replica", issuer=root, usages=(pki.SERVER,), hosts=(g.ip(1),)):
+            install(g, leaf, g.ca, chain=leaf.chain + cross.pem)
+            begin(g)
+            finds(g, "replica_certificate", "may refuse", "CN=root", "has expired")
+            g.probes(1, 200)
+            g.connect(**g.files(g.gateway, ca=root.cert_file)).works().close()
+
+
+def unknown_root(args):
+    """The replicas do not know the root of their own chain, whose second issuer may have expired."""
+    def issue(node, days):
+        issuer = root
+        for name, lifetime in ("upper", days), ("lower", LONG):
+            issuer = pki.Certificate(g.dir, name, issuer=issuer, is_ca=True, days=lifetime)
+        new = pki.Certificate(g.dir, "replica", issuer=issuer, usages=(pki.SERVER,),
+                              hosts=(g.ip(node),))
+        pki.mount(g.folder(node), cert=new.chain, private_key=new.key_file.read_text())
+
+    with CertifiedChain(args, rate=0) as g:
+        root = pki.Certificate(g.dir, "root")
+        for node in g.nodes:
+            issue(node, PAST)
+        g.start()
         g.probes(1, 200)
-        g.connect(**g.files(g.gateway, ca=root.cert_file)).works().close()
+        vsrun.wait_for(lambda: g.coronet(1, "ok-to-stop", "1").returncode == 0, PATIENCE,
+                       "ok-to-stop objects, although no replica is better")
+        issue(2, LONG)
+        g.probes(1, 503)
+        g.probes(2, 200)
 
 
 def not_ready(args):
@@ -189,7 +213,8 @@ def balancer(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [warning, balancer] + [renewals, cross_signed, not_ready, running_out] * args.full
+    long = [renewals, cross_signed, unknown_root, not_ready, running_out]
+    parts = [warning, balancer] + long * args.full
     vsrun.parts(args, [(part.__name__, part) for part in parts])
 
 

@@ -299,8 +299,9 @@ void cn_certificates_explain_failure(const struct cn_certificates *c, char *ret,
 			c->defect);
 	} else {
 		(void)snprintf(ret, cap, "%s: \"%s\" in %s %s.",
-			v->trusts_nobody ? "No CA for clients is valid"
-					 : "Clients refuse this replica's certificate",
+			v->trusts_nobody    ? "No CA for clients is valid"
+			: v->may_be_ignored ? "Clients may refuse this replica's certificate"
+					    : "Clients refuse this replica's certificate",
 			v->lapsed.name, setting_of(&v->lapsed),
 			date(&v->lapsed, v->judged_at, text, sizeof text));
 	}

@@ -125,12 +125,9 @@ static void walk_chain(struct cn_validity *v, enum aim aim, X509 *own, const STA
 		if (aim == LONGEST) {
 			note_expiry(v, x, depth == 0, is_trusted);
 		} else if (!is_valid(v, x)) {
-			/* Clients may trust a cross-signed root itself, and then ignore its issuer.
-			 */
-			if (depth < 2 || is_trusted ||
-				best_issuer(v, aim, x, authorities, NULL) != NULL) {
-				v->lapsed = subject_of(x, depth == 0, is_trusted);
-			}
+			v->lapsed = subject_of(x, depth == 0, is_trusted);
+			v->may_be_ignored = depth != 0 && !is_trusted &&
+					    best_issuer(v, aim, x, authorities, NULL) == NULL;
 			return;
 		}
 		if (is_trusted || X509_self_signed(x, 1) == 1) {
@@ -170,7 +167,8 @@ static void judge_authorities(
 			note_expiry(v, next, false, true);
 		}
 	}
-	if (v->lapsed.until == 0 && best != NULL && !is_valid(v, best)) {
+	if ((v->lapsed.until == 0 || v->may_be_ignored) && best != NULL && !is_valid(v, best)) {
+		v->may_be_ignored = false;
 		v->lapsed = subject_of(best, false, true);
 		v->trusts_nobody = true;
 	}

@@ -25,7 +25,10 @@ struct cn_validity_subject {
 struct cn_validity {
 	/** It is not valid: in the own chain, which peers then refuse; or the last of the CAs. */
 	struct cn_validity_subject lapsed;
-	bool trusts_nobody;                  /**< `lapsed` is the latter */
+	bool trusts_nobody; /**< `lapsed` is the latter */
+	/** `lapsed` leads to no known CA, so it may be a cross-signed root that peers trust itself.
+	 */
+	bool may_be_ignored;
 	struct cn_validity_subject expiring; /**< the first of those whose renewal is due */
 	time_t valid_until;                  /**< the earliest expiry */
 	time_t judged_at, changes_at;        /**< all this holds between these times */

@@ -189,6 +189,8 @@
 	X(fitness_odd_leads, "a replica that differs stays the sequencer") \
 	X(fitness_odd_keeps_sessions, "nobody ends the sessions of a replica that differs") \
 	X(fitness_check_keeps_sessions, "only a report shows that a session's owner differs") \
+	X(fitness_undecided_acquits, "a check without a majority ends an earlier verdict") \
+	X(fitness_own_restart_acquits, "a restart needs a new majority against the same rules") \
 	X(fitness_uncompared_fires, "timers fire before the replay is compared") \
 	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \

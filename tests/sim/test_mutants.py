@@ -384,6 +384,8 @@ MUTANTS = {
     "fitness_odd_leads": "odd_sequencer_resigns",
     "fitness_odd_keeps_sessions": "others_end_the_odd_replicas_sessions",
     "fitness_check_keeps_sessions": "check_alone_frees_the_odd_replicas_sessions",
+    "fitness_undecided_acquits": "only_equality_ends_a_checks_verdict",
+    "fitness_own_restart_acquits": "own_restart_without_a_majority_acquits_nobody",
     "fitness_uncompared_fires": "V4",
     "fitness_uncompared_backs_up": "backup_waits_for_the_comparison",
     "fitness_snapshot_acquits": "odd_snapshot_is_replaced_at_the_start",

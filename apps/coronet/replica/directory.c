@@ -164,7 +164,7 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 		status = cn_replica_cmd_fail("%s: the replica may lack writes, since %s; " REMEDY,
 			args->target, cause_of(dir.found.state.mark));
 	}
-	if (status == CN_CMD_OK && dir.found.state.differs) {
+	if (status == CN_CMD_OK && (dir.found.state.differs & CN_DIFFERS_STATE)) {
 		status = cn_replica_cmd_fail(
 			"%s: its state differed from the majority's; copy another replica",
 			args->target);

@@ -28,11 +28,6 @@ static void warn(const struct cn_offline *dir, uint32_t id)
 		"least.\nStop the other replicas first, and move their directories aside before "
 		"they start again.\n",
 		id, found->last.index, cn_replica_cmd_time(found->last.time_ns, time));
-	if (found->state.differs) {
-		(void)cn_replica_cmd_fail(
-			"its state differed from the majority's, and would become "
-			"the group's; prefer another replica, a mirror or a backup");
-	}
 	if (found->salvaged) {
 		(void)cn_replica_cmd_fail(
 			"%s; the snapshot will be deleted, so keep a copy. The program must have "
@@ -58,6 +53,7 @@ static int review(const struct cn_offline *dir, const struct cn_replica_args *ar
 {
 	const struct cn_store_found *found = &dir->found;
 	const bool is_unfinished = cn_is_mirror(found) && !cn_mirror_is_whole(found);
+	const bool differs = (found->state.differs & CN_DIFFERS_STATE) != 0;
 
 	if (found->last.index == 0 || (found->state.replica == 0 && !cn_is_mirror(found))) {
 		return cn_replica_cmd_fail("%s; no state can be recovered from this directory%s",
@@ -79,7 +75,12 @@ static int review(const struct cn_offline *dir, const struct cn_replica_args *ar
 					  ". --yes does not cover that",
 			found->state.committed);
 	}
-	return (args->yes ? !is_unfinished : is_confirmed())
+	if (differs) {
+		(void)cn_replica_cmd_fail(
+			"its state differed from the majority's; prefer another "
+			"replica, a mirror or a backup. --yes does not cover that");
+	}
+	return (args->yes ? !is_unfinished && !differs : is_confirmed())
 		       ? CN_CMD_OK
 		       : cn_replica_cmd_fail("not confirmed; nothing is changed");
 }

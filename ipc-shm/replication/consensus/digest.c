@@ -107,6 +107,21 @@ void cn_durable_skip_digests(struct cn_durable *d)
 	}
 }
 
+/** A check without a majority acquits nobody: only one that finds the replica equal does. */
+static void merge(
+	struct cn_durable_verdict *kept, const struct cn_durable_verdict *v, bool repeated)
+{
+	const bool is_later = !repeated || v->epoch > kept->epoch;
+
+	if (kept->difference == CN_DIFFERENCE_ODD && v->difference == CN_DIFFERENCE_UNDECIDED &&
+		!CN_MUTANT(fitness_undecided_acquits)) {
+		kept->epoch = is_later ? v->epoch : kept->epoch;
+	} else if (is_later || (v->epoch == kept->epoch && v->difference == CN_DIFFERENCE_ODD &&
+				       kept->difference == CN_DIFFERENCE_UNDECIDED)) {
+		*kept = *v;
+	}
+}
+
 static void keep(struct cn_durable_digests *all, const struct cn_durable_verdict *v, bool repeated)
 {
 	struct cn_durable_verdict *oldest = all->verdicts;
@@ -115,7 +130,7 @@ static void keep(struct cn_durable_digests *all, const struct cn_durable_verdict
 		struct cn_durable_verdict *kept = &all->verdicts[i];
 
 		if (kept->id == v->id) {
-			*kept = repeated && kept->epoch >= v->epoch ? *kept : *v;
+			merge(kept, v, repeated);
 			return;
 		}
 		oldest = kept->epoch < oldest->epoch ? kept : oldest;

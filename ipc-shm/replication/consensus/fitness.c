@@ -14,7 +14,10 @@ void cn_durable_note_handshakes(
 	d->fitness.own.valid_until_s = valid_until_s;
 }
 
-/** A check compares part by part, so each replica can be outvoted in some part. */
+/**
+ * A check compares part by part, so each replica can be outvoted in some part. Half of the voters
+ * are enough to uphold a verdict, or the removal of a third would end it.
+ */
 static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
 {
 	const struct cn_durable_digests *all = &d->digests;
@@ -28,7 +31,7 @@ static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
 			n_odd += cn_durable_is_voter(voters, all->verdicts[i].id);
 		}
 	}
-	return is_odd && (2 * n_odd < voters->n || CN_MUTANT(fitness_check_bars_majority))
+	return is_odd && (2 * n_odd <= voters->n || CN_MUTANT(fitness_check_bars_majority))
 		       ? CN_DOUBT_DIFFERS
 		       : 0;
 }
@@ -46,12 +49,14 @@ void cn_durable_fitness_tick(struct cn_durable *d)
 	}
 }
 
-bool cn_durable_stored_state_differs(const struct cn_durable *d)
+/** @return whether the state that a start would begin with differs */
+static bool stored_state_differs(const struct cn_durable *d)
 {
 	const uint64_t snapshot = d->log.snapshot.point.index;
+	const bool is_known = (d->log.state.differs & CN_DIFFERS_STATE) != 0;
 
 	if (d->apply.phase != CN_STATE_WHOLE || d->apply.point.index < snapshot) {
-		return d->log.state.differs;
+		return is_known;
 	}
 	if (CN_LIKELY(cn_durable_is_fit(d, CN_DUTY_SERVE)) || CN_MUTANT(fitness_snapshot_acquits)) {
 		return false;
@@ -61,15 +66,30 @@ bool cn_durable_stored_state_differs(const struct cn_durable *d)
 	 * against a snapshot from before it, but a check does not show since when a state has
 	 * differed.
 	 */
-	return d->log.state.differs || d->config.own_state || snapshot > d->spans.from ||
+	return is_known || d->config.own_state || snapshot > d->spans.from ||
 	       d->snapshot.file != CN_FILE_NONE ||
 	       (snapshot != 0 && doubts_of_check(d, d->log.state.replica) != 0);
+}
+
+static bool replies_have_differed(const struct cn_durable *d)
+{
+	const uint32_t verdict = d->spans.verdict.verdict;
+
+	return verdict == CN_REPLIES_DIFFER ||
+	       ((d->log.state.differs & CN_DIFFERS_REPLIES) && verdict != CN_REPLIES_AGREE &&
+		       !cn_durable_is_sole_voter(d));
+}
+
+uint64_t cn_durable_differences(const struct cn_durable *d)
+{
+	return (stored_state_differs(d) ? CN_DIFFERS_STATE : 0) |
+	       (replies_have_differed(d) ? CN_DIFFERS_REPLIES : 0);
 }
 
 bool cn_durable_must_replace_state(const struct cn_durable *d)
 {
 	/* A sole voter has nobody to ask, and is the majority now. */
-	return d->log.state.differs && !d->fitness.has_peers_snapshot &&
+	return (d->log.state.differs & CN_DIFFERS_STATE) && !d->fitness.has_peers_snapshot &&
 	       !cn_durable_is_sole_voter(d);
 }
 
@@ -110,7 +130,7 @@ const struct cn_durable_peer *cn_durable_fit_peer(
 
 bool cn_durable_attracts_clients(const struct cn_durable *d)
 {
-	/* Clients with a key would have no replica left, if all certificates have expired. */
+	/* The clients that still get through must keep a replica, if all have the same fault. */
 	return cn_durable_is_fit(d, CN_DUTY_ADMIT) ||
 	       (cn_durable_is_fit(d, CN_DUTY_SERVE) &&
 		       d->fitness.handshakes == CN_HANDSHAKES_SOME &&

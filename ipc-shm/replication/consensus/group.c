@@ -160,6 +160,7 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		p->has_datagrams = (header->flags & CN_DURABLE_HAS_DATAGRAMS) != 0;
 		p->has_service = (header->flags & CN_DURABLE_HAS_SERVICE) != 0;
 		p->has_upgrades = (header->flags & CN_DURABLE_HAS_UPGRADES) != 0;
+		p->has_fitness = (header->flags & CN_DURABLE_HAS_FITNESS) != 0;
 	}
 	return true;
 }

@@ -370,7 +370,7 @@ static void update_state(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
 
-	log->state.differs = cn_durable_stored_state_differs(d);
+	log->state.differs = cn_durable_differences(d);
 	/* A created directory has its first snapshot, and is the group's only founder. */
 	if (log->state.founders.n == 0 && log->last.epoch == 0 && log->last.index != 0 &&
 		log->state.mark == CN_MARK_NONE) {

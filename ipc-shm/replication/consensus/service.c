@@ -200,7 +200,7 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 
 	if (r == NULL) {
 		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id) &&
-		       (cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) ||
+		       (!p->has_fitness || cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) ||
 			       CN_MUTANT(fitness_check_keeps_sessions));
 	}
 	/*

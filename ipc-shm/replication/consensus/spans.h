@@ -3,7 +3,7 @@
  * Notices new rules that were given no new version. Each replica of a service adds up, entry by
  * entry, a hash of the replies and timers that apply() has made. The hash of a span of the log is
  * the difference of two sums. Reports carry some sums, and each replica compares them with its own.
- * All of it is in memory only. The verdict goes into the replica's fitness.
+ * The sums are in memory only. The verdict goes into the replica's fitness.
  */
 #ifndef CN_DURABLE_SPANS_H
 #define CN_DURABLE_SPANS_H

@@ -47,8 +47,8 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	return 2 * n > d->history.voters.n;
 }
 
-/** @return whether the other voters could be a majority that agrees, by what they have found */
-static bool others_could_outvote(const struct cn_durable *d)
+/** @return whether half of the voters could agree against this replica, by what they have found */
+static bool others_uphold_verdict(const struct cn_durable *d)
 {
 	const struct cn_spans_peer *const end = d->spans.peers + d->spans.n_peers;
 	const struct cn_voters *voters = &d->history.voters;
@@ -60,11 +60,26 @@ static bool others_could_outvote(const struct cn_durable *d)
 			n -= cn_durable_is_voter(voters, b->id) &&
 			     match_between(a, b) == CN_SPANS_DIFFERENT;
 		}
-		if (cn_durable_is_voter(voters, a->id) && 2 * n > voters->n) {
+		if (cn_durable_is_voter(voters, a->id) && 2 * n >= voters->n) {
 			return true;
 		}
 	}
 	return false;
+}
+
+/** @return whether a majority has outvoted an earlier run, and no voter speaks for this one */
+static bool is_suspect(const struct cn_durable *d)
+{
+	const struct cn_durable_spans *s = &d->spans;
+
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		if (p->match == CN_SPANS_EQUAL && p->verdict != CN_REPLIES_DIFFER &&
+			cn_durable_is_voter(&d->history.voters, p->id)) {
+			return false;
+		}
+	}
+	return (d->log.state.differs & CN_DIFFERS_REPLIES) && others_uphold_verdict(d) &&
+	       !CN_MUTANT(fitness_own_restart_acquits);
 }
 
 /** A comparison without a reply or a timer settles nothing once this replica has made one. */
@@ -127,7 +142,7 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
 
 	/* A peer that restarts behind a snapshot has no sums that show the difference again. */
-	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_could_outvote(d) &&
+	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_uphold_verdict(d) &&
 		!CN_MUTANT(fitness_restart_acquits)) {
 		return s->verdict;
 	}
@@ -135,7 +150,9 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 		if (!cn_durable_is_voter(&d->history.voters, p->id)) {
 			continue;
 		}
-		if (p->match == CN_SPANS_DIFFERENT && leads_majority(d, p)) {
+		if (p->match == CN_SPANS_DIFFERENT &&
+			(leads_majority(d, p) ||
+				(p->verdict != CN_REPLIES_DIFFER && is_suspect(d)))) {
 			return (struct cn_logic_report){
 				.verdict = CN_REPLIES_DIFFER, .first = p->lo + 1, .last = p->hi};
 		}

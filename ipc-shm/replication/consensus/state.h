@@ -27,6 +27,7 @@ struct cn_durable_peer {
 	bool has_datagrams; /**< likewise, or else by its record */
 	bool has_service;   /**< by that message */
 	bool has_upgrades;  /**< likewise */
+	bool has_fitness;   /**< likewise */
 	struct cn_durable_record record;
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;

@@ -61,7 +61,8 @@ enum cn_durable_sender_flag {
 	CN_DURABLE_SERVING = 2,       /**< the sender's epoch has committed its first entry */
 	CN_DURABLE_HAS_DATAGRAMS = 4, /**< the sender can take part in direct epochs */
 	CN_DURABLE_HAS_SERVICE = 8,   /**< its program knows sessions and timers */
-	CN_DURABLE_HAS_UPGRADES = 16  /**< its library knows versions and identities */
+	CN_DURABLE_HAS_UPGRADES = 16, /**< its library knows versions and identities */
+	CN_DURABLE_HAS_FITNESS = 32   /**< it stops serving when it differs */
 };
 
 struct cn_durable_header {

@@ -27,6 +27,12 @@ enum cn_store_mark {
 	CN_MARK_REBOOT = 4,   /**< appends were not synced, and the page cache was lost */
 };
 
+/** Bits: what is known to differ from the majority. The numbers are stored. */
+enum cn_store_difference {
+	CN_DIFFERS_STATE = 1,  /**< the stored state */
+	CN_DIFFERS_REPLIES = 2 /**< the program's replies, which have not agreed since */
+};
+
 /** What a replica remembers besides its log. */
 struct cn_store_state {
 	uint64_t group[2];         /**< the group's random id; zero while there is none */
@@ -35,7 +41,7 @@ struct cn_store_state {
 	uint32_t mark;             /**< enum cn_store_mark */
 	struct cn_voters founders; /**< the voters until a snapshot or an entry names others */
 	uint64_t committed;        /**< the log is committed at least up to this index */
-	uint64_t differs; /**< 1: the stored state is known to differ from the majority's */
+	uint64_t differs;          /**< enum cn_store_difference */
 };
 
 /** The program keeps this state on disk itself; the snapshot has no chunks of it. */

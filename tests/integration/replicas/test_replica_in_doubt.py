@@ -55,8 +55,8 @@ def other_timers(args, **settings):
         g.admin(2, "snapshot", f"--timeout={PATIENCE}", "ledger")
         call_and_expect_no_timer()
         g.kill(1)
-        for verb in "verify", "recover":
-            replica(args, verb, g.directory(1), status=2, says="differed from the majority's")
+        for words in ["verify"], ["recover", "--yes"]:
+            replica(args, *words, g.directory(1), status=2, says="differed from the majority's")
         g.start(1)
         g.running[1].wait_ready(3)
         g.kill(2)

@@ -36,7 +36,8 @@ static bool lacks_fit_donor(void)
 		if (!ending_is_live(s) || s->d == NULL) {
 			continue;
 		}
-		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) || s->d->log.state.differs;
+		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) ||
+			   (s->d->log.state.differs & CN_DIFFERS_STATE);
 		if (s->d->receiver.wanted) {
 			wanted = CN_MAX(wanted, s->d->receiver.pull.min_index);
 		} else if (cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {

@@ -12,8 +12,8 @@ static struct slot *best_directory(bool differs)
 
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		if (s->d != NULL && s->d->log.last.index != 0 &&
-			(differs ? s->d->log.stored.differs
-				 : s->d->apply.phase == CN_STATE_WHOLE) &&
+			differs == ((s->d->log.stored.differs & CN_DIFFERS_STATE) != 0) &&
+			(differs || s->d->apply.phase == CN_STATE_WHOLE) &&
 			(best == NULL ||
 				cn_durable_is_later(&s->d->log.last, &best->d->log.last))) {
 			best = s;

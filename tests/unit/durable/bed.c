@@ -141,7 +141,7 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 	memcpy(data, head, head_len);
 	if (((struct cn_bed_replica *)env)->lacks_upgrades) {
 		data[offsetof(struct cn_durable_header, flags)] &=
-			(uint8_t)~CN_DURABLE_HAS_UPGRADES;
+			(uint8_t) ~(CN_DURABLE_HAS_UPGRADES | CN_DURABLE_HAS_FITNESS);
 	}
 	if (len != 0) {
 		memcpy(data + head_len, body, len);

@@ -217,6 +217,40 @@ static void restart_beside_a_second_odd_replica_acquits_nobody(void **state)
 	assert_reason(b, DIFFERS);
 }
 
+/** C's replay meets only A's sums, which by themselves would decide nothing. */
+static void own_restart_without_a_majority_acquits_nobody(void **state)
+{
+	(void)state;
+	begin_service();
+	make_odd(c);
+	cn_bed_stop(b);
+	restart(c);
+	assert_reason(c, DIFFERS);
+	assert_works(x);
+	c->odd_reply = 0;
+	restart(c);
+	assert_reason(c, NONE);
+	assert_int_equal(c->d->log.stored.differs, 0);
+}
+
+static void remove_b(void)
+{
+	cn_bed_stop(b);
+	cn_bed_serve(COMPARED);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 2), CN_DURABLE_DONE);
+	assert_works(x);
+	cn_bed_serve(COMPARED);
+}
+
+static void removal_of_a_peer_acquits_nobody(void **state)
+{
+	(void)state;
+	begin_service();
+	make_odd(c);
+	remove_b();
+	assert_reason(c, DIFFERS);
+}
+
 /** B, which is emptied, has only C to ask while A's program refuses. */
 static void fill_beside_odd_replica(void)
 {
@@ -343,6 +377,19 @@ static void check_bars_only_a_minority(void **state)
 	assert_reason(b, DIFFERS);
 }
 
+static void only_equality_ends_a_checks_verdict(void **state)
+{
+	(void)state;
+	begin_service();
+	tell(c, CN_DIFFERENCE_ODD);
+	tell(a, CN_DIFFERENCE_UNDECIDED);
+	tell(c, CN_DIFFERENCE_UNDECIDED);
+	assert_reason(c, DIFFERS);
+	remove_b();
+	assert_reason(c, DIFFERS);
+	assert_reason(a, NONE);
+}
+
 /** The daemons of release 0.3.0 pass no reports on, so only the check tells the peers. */
 static void check_alone_frees_the_odd_replicas_sessions(void **state)
 {
@@ -356,6 +403,20 @@ static void check_alone_frees_the_odd_replicas_sessions(void **state)
 	tell(c, CN_DIFFERENCE_ODD);
 	cn_bed_serve(CN_SEC(10));
 	assert_int_equal(report(a).sessions, 0);
+}
+
+/** Release 0.4.0 serves on, whatever a check has found. */
+static void check_ends_no_session_of_an_old_replica(void **state)
+{
+	(void)state;
+	cn_bed_service_open(3);
+	bed.has_no_reports = c->lacks_upgrades = true;
+	start_all();
+	connect_to(y, c, CONFIG(.name = "y", .session_timeout_ms = 6000));
+	y->polls = false;
+	tell(c, CN_DIFFERENCE_ODD);
+	cn_bed_serve(CN_SEC(10));
+	assert_int_equal(report(a).sessions, 1);
 }
 
 static void odd_own_state_is_replaced_at_the_start(void **state)
@@ -557,6 +618,8 @@ int main(int argc, char **argv)
 		DIRECT_PLAY(two_odd_replicas_take_no_turns),
 		PLAY(restart_of_the_peers_acquits_nobody),
 		PLAY(restart_beside_a_second_odd_replica_acquits_nobody),
+		PLAY(own_restart_without_a_majority_acquits_nobody),
+		PLAY(removal_of_a_peer_acquits_nobody),
 		PLAY(odd_replica_gives_no_snapshot),
 		PLAY(odd_replica_is_not_asked),
 		PLAY(backup_waits_for_the_comparison),
@@ -564,7 +627,9 @@ int main(int argc, char **argv)
 		PLAY(snapshot_from_before_the_odd_run_is_kept),
 		PLAY(sole_voter_takes_its_odd_snapshot),
 		PLAY(check_bars_only_a_minority),
+		PLAY(only_equality_ends_a_checks_verdict),
 		PLAY(check_alone_frees_the_odd_replicas_sessions),
+		PLAY(check_ends_no_session_of_an_old_replica),
 		PLAY(odd_own_state_is_replaced_at_the_start),
 		PLAY(empty_twin_never_outranks_the_voter),
 		PLAY(copied_twin_never_outranks_the_voter),

@@ -53,6 +53,13 @@ def usual_replica(g):
     both_work(g, STRICT)
 
 
+def cheapest_group(g):
+    """The host's list allows groups, but does not rank them."""
+    g.replica_env = g.openssl_conf("Groups = P-384:X25519")
+    g.begin()
+    expect_equal("a usual client", certified(g, "-groups", "P-521:P-384:X25519"), (AES128, "X25519"))
+
+
 def strict_replica(g):
     g.replica_env = g.openssl_conf(STRICT)
     g.begin()
@@ -120,7 +127,7 @@ def main():
         return part(g)
 
     args = vsrun.arguments(__doc__)
-    parts = [usual_replica, strict_replica]
+    parts = [usual_replica, cheapest_group, strict_replica]
     if args.full:
         parts += [nothing_allowed, strict_client, other_settings, post_quantum]
     with Certified(args) as g:

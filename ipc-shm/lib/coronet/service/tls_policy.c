@@ -17,13 +17,14 @@ static const char *const suites[] = {
 	"TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"};
 
 /**
- * With IANA's numbers. With the finite-field groups, a stranger could choose a key exchange that
- * stalls a replica for many milliseconds.
+ * With IANA's numbers, in the order of preference: P-384 makes a handshake several times as costly
+ * as X25519. With the finite-field groups, a stranger could choose a key exchange that stalls a
+ * replica for many milliseconds.
  */
 static const struct {
 	uint16_t id;
 	const char *name;
-} groups[] = {{29, "X25519"}, {23, "P-256"}, {24, "P-384"}, {4588, HYBRID}};
+} groups[] = {{4588, HYBRID}, {29, "X25519"}, {23, "P-256"}, {24, "P-384"}};
 
 static void append(char list[LIST_MAX], const char *name)
 {
@@ -40,8 +41,8 @@ static int read_groups(SSL *ssl, int *ret_alert, void *env)
 
 	(void)SSL_client_hello_get0_ext(
 		ssl, TLSEXT_TYPE_supported_groups, &ids, &len); /* or none */
-	for (size_t at = 2; at + 2 <= len; at += 2) {
-		for (size_t i = 0; i < CN_ARRAY_LEN(groups); i++) {
+	for (size_t i = 0; i < CN_ARRAY_LEN(groups); i++) {
+		for (size_t at = 2; at + 2 <= len; at += 2) {
 			if (groups[i].id == (ids[at] << 8 | ids[at + 1])) {
 				append(env, groups[i].name);
 			}

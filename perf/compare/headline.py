@@ -25,6 +25,10 @@ class Row:
     sources: list[tuple[str, str]]  # a section and its case, for each of COLUMNS
     system: str = CORONET
 
+    @property
+    def name(self) -> str:
+        return self.title.replace("*", "").partition(",")[0]
+
 
 ON_SOCKETS = [("default", corosync.ANSWER.name), ("default", corosync.ONE_SENDER["64 B"].name),
               ("default", corosync.ONE_SENDER["64 KB"].name),
@@ -38,7 +42,7 @@ ROWS = [
         corosync.ANSWER.name, rdma_daemons.SHORT.name, rdma_daemons.LONG.name, failover.KILLED)])]
 
 CONDITIONS = (
-    "All nodes share {cpus}. Only the first two rows compare: three daemons with one "
+    "All nodes share {cpus}{others}. Only the first two rows compare: three daemons with one "
     "configuration, all encrypted. DPDK is two embedded nodes on the virtual device memif; its "
     "kill is of a daemon on AF_XDP. RDMA is three daemons on soft RoCE in an emulated QEMU guest, "
     "which shows that it works, not how fast a card is. These two encrypt only long messages, with "
@@ -52,6 +56,18 @@ def cell(results: Results, name: str, case: str, system: str, figure: str) -> st
     if tables.is_noise(SECTIONS[name], sheet, case, found, figure):
         return tables.NOISE
     return f"{found} {charts.unit(figure)}" if found.median else ""
+
+
+def cpus_of(machine: str) -> str:
+    return machine.partition(",")[0]
+
+
+def other_cpus(results: Results, machine: str) -> str:
+    """Names the rows that were not measured on the usual machine."""
+    others = {f"{row.name}: {cpus_of(results[name].machine)}" for row in ROWS
+              for name, _ in row.sources
+              if name in results and cpus_of(results[name].machine) != cpus_of(machine)}
+    return f" ({'; '.join(sorted(others))})" if others else ""
 
 
 def why_empty(results: Results, name: str, case: str, system: str) -> str:
@@ -68,8 +84,7 @@ def transports(results: Results) -> tuple[tables.Table, list[str]]:
         cells = [cell(results, name, case, row.system, figure)
                  for (name, case), figure in zip(row.sources, COLUMNS.values())]
         table.append([row.title, *cells])
-        gaps += [f"Empty for {row.title.replace('*', '').partition(',')[0]}: "
-                 f"{why_empty(results, *source, row.system)}."
+        gaps += [f"Empty for {row.name}: {why_empty(results, *source, row.system)}."
                  for source, text in zip(row.sources, cells) if not text]
     return table, list(dict.fromkeys(gaps))
 
@@ -92,7 +107,7 @@ def blocks(results: Results, machine: str) -> dict[str, str]:
     further = (f"The peers are furthest ahead here:\n\n{charts.peers_ahead(results, DEFEATS)}\n\n"
                f"{tables.markdown(durable(results))}")
     first = tables.markdown(table)
-    remarks = [CONDITIONS.format(cpus=machine.partition(",")[0]), *gaps]
+    remarks = [CONDITIONS.format(cpus=cpus_of(machine), others=other_cpus(results, machine)), *gaps]
     if "†" in first + further:
         remarks.append(f"† varied by more than {SPREAD_MAX * 100:g} %.")
     return {"headline": f"{first}\n\n{' '.join(remarks)}", "further figures": further}

@@ -21,6 +21,7 @@ import publish  # noqa: E402 (first, since it sets the path for the others)
 import charts  # noqa: E402
 import cpg_load  # noqa: E402
 import driver  # noqa: E402
+import headline  # noqa: E402
 import results  # noqa: E402
 import tables  # noqa: E402
 import testbed  # noqa: E402
@@ -161,8 +162,8 @@ class Noise(unittest.TestCase):
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
-        self.assertEqual(charts.headline(made_up_result(), charts.FIRST_SCREEN)[-1][1:],
-                         ["20 ms", "Corosync: 80 ms", ""])
+        table, _ = headline.transports(made_up_result())
+        self.assertEqual([row[-1] for row in table[1:3]], ["80 ms", "20 ms"])
 
     def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
@@ -232,15 +233,18 @@ class Publishing(unittest.TestCase):
         found["nodes"].add_void("16 nodes", COROSYNC, "messages lost")
         found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
-        found["rdma"] = Sheet(machine="another", commit="0123abcd", skipped="there is no guest")
+        found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
+                                      skipped="there is no guest")
         self.store_and_publish(found)
-        for part in ("| 49,000 msg/s | Corosync: 12,000 msg/s | 4.0× faster |",
-                     "2 cores of X. ", "## Using it"):
+        for part in ("| Corosync | 80 µs | 12,000 msg/s |", "UDP** | 20 µs | 49,000 msg/s |",
+                     "2 cores of X (RDMA: another). ", "Empty for RDMA: there is no guest.",
+                     "## Using it"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |\n",
                      "| Coronet, daemon | 20 / - |", "`coronet init` | 80 / 20 |",
-                     "Not measured: there is no guest.", "| `rdma` | 0123abcd | another |"):
+                     "Not measured: there is no guest.",
+                     "| `rdma-daemons` | 0123abcd | another |"):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
         plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))
         _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))

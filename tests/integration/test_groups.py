@@ -3,6 +3,7 @@
 """libcoronet's groups on real daemons: the calls, and order, views and confirmation under faults.
 """
 
+import itertools
 import os
 import re
 import subprocess
@@ -56,23 +57,28 @@ def busy(args):
 
 
 def manual(args):
-    """The manual's program, compiled as C and as C++."""
+    """The manual's program and the README's, compiled as C and as C++."""
     root = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
     with open(os.path.join(root, "docs", "groups.md"), encoding="utf-8") as f:
         source = re.search(r"```c\n(#include <coronet/coronet.h>.*?)```", f.read(), re.S)[1]
+    with open(os.path.join(root, "README.md"), encoding="utf-8") as f:
+        short = ("#include <coronet/coronet.h>\n#include <stdio.h>\nint main(void) {\n"
+                 "setbuf(stdout, NULL);\n" + re.search(r"```c\n(.*?)```", f.read(), re.S)[1] + "}")
     with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
         run.up()
         folders = [f"-L{d}" for d in run.kind.libdir.split(":")]
-        for compiler, language in (("cc", "c"), ("c++", "c++")):
+        for (compiler, language), (text, lines) in itertools.product(
+                (("cc", "c"), ("c++", "c++")),
+                ((source, ("with quorum", "says hi, confirmed\n")), (short, ("node 1: buy\n",)))):
             exe = os.path.join(run.cluster.dir, "first-" + language)
             subprocess.run([compiler, "-Wall", "-Wextra", "-Werror", "-x", language, "-", "-o", exe,
                             f"-I{root}/ipc-shm/include", *folders, "-lcoronet",
-                            "-lcorosync_common"], input=source, text=True, check=True)
+                            "-lcorosync_common"], input=text, text=True, check=True)
             first = run.cluster.popen(1, [exe], run.kind.load_env(), stdout=subprocess.PIPE)
-            said = vsrun.read_until(first, "says hi, confirmed\n")
+            said = vsrun.read_until(first, lines[-1])
             first.kill()
             first.communicate()
-            if "with quorum" not in said or "says hi, confirmed" not in said:
+            if not all(line in said for line in lines):
                 raise vsrun.Failed(f"{language}: {said}")
 
 

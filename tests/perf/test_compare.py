@@ -19,7 +19,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SKIPPED = 77
 # The sections that a release build without tests, or a machine without QEMU, may skip.
-OPTIONAL = {"bulk-rdma", "locks", "pacing", "rdma"}
+OPTIONAL = {"bulk-rdma", "locks", "pacing", "rdma", "rdma-daemons"}
 
 
 def main():

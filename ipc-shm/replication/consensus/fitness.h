@@ -18,8 +18,7 @@ void cn_durable_fitness_tick(struct cn_durable *d);
 /** @return the enum cn_store_difference that the next start is to know of. @role owner */
 uint64_t cn_durable_differences(const struct cn_durable *d);
 
-/** @return whether the stored state must not be used, and a peer's has to be fetched. @role owner
- */
+/** @return whether a peer's state has to be fetched in place of the stored one. @role owner */
 bool cn_durable_must_replace_state(const struct cn_durable *d);
 
 /** @return whether a peer is fit, by its last report and the last check. @role owner */

@@ -108,7 +108,7 @@ def cross_signed(args):
 
 
 def unknown_root(args):
-    """The replicas do not know the root of their own chain, whose second issuer may have expired."""
+    """The replicas do not know the root of their chain, whose second issuer may have expired."""
     def issue(node, days):
         issuer = root
         for name, lifetime in ("upper", days), ("lower", LONG):

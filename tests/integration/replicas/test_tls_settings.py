@@ -57,7 +57,7 @@ def cheapest_group(g):
     """The host's list allows groups, but does not rank them."""
     g.replica_env = g.openssl_conf("Groups = P-384:X25519")
     g.begin()
-    expect_equal("a usual client", certified(g, "-groups", "P-521:P-384:X25519"), (AES128, "X25519"))
+    expect_equal("a client", certified(g, "-groups", "P-521:P-384:X25519"), (AES128, "X25519"))
 
 
 def strict_replica(g):

@@ -108,8 +108,7 @@ static void note_message(const struct slot *s, const struct event *e)
 
 /**
  * Only an election after reboots without syncs may begin a loss; the history restarts there. A
- * replica that lags may see that election once the history has gone on, which then has lost
- * nothing.
+ * replica that lags may see such an election only after the history has gone on without a loss.
  */
 static void check_rollback(const struct slot *s)
 {

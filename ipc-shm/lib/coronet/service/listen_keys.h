@@ -23,7 +23,7 @@ struct cn_listen_keys {
 	cn_ns check_at;     /**< of the certificates and the access file */
 	char certificate_fault[384]; /**< sentences for the administrator; or empty */
 	char expiry[192];       /**< a sentence, if a certificate is due for renewal; or empty */
-	bool certificates_fail; /**< the replica's are not all valid */
+	bool certificates_fail; /**< clients with a certificate fail, or may fail */
 	struct cn_watched_files access_file;
 	struct cn_access access;
 	/** The host's OpenSSL forbids the handshake. The replica can still vote, so it runs. */

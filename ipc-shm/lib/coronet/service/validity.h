@@ -26,8 +26,7 @@ struct cn_validity {
 	/** It is not valid: in the own chain, which peers then refuse; or the last of the CAs. */
 	struct cn_validity_subject lapsed;
 	bool trusts_nobody; /**< `lapsed` is the latter */
-	/** `lapsed` leads to no known CA, so it may be a cross-signed root that peers trust itself.
-	 */
+	/** `lapsed` leads to no known CA: it may be a cross-signed root, which peers trust. */
 	bool may_be_ignored;
 	struct cn_validity_subject expiring; /**< the first of those whose renewal is due */
 	time_t valid_until;                  /**< the earliest expiry */

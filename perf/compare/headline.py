@@ -42,7 +42,7 @@ ROWS = [
         corosync.ANSWER.name, rdma_daemons.SHORT.name, rdma_daemons.LONG.name, failover.KILLED)])]
 
 CONDITIONS = (
-    "All nodes share {cpus}{others}. Only the first two rows compare: three daemons with one "
+    "All nodes share {cpus}. Only the first two rows compare: three daemons with one "
     "configuration, all encrypted. DPDK is two embedded nodes on the virtual device memif; its "
     "kill is of a daemon on AF_XDP. RDMA is three daemons on soft RoCE in an emulated QEMU guest, "
     "which shows that it works, not how fast a card is. These two encrypt only long messages, with "
@@ -58,16 +58,10 @@ def cell(results: Results, name: str, case: str, system: str, figure: str) -> st
     return f"{found} {charts.unit(figure)}" if found.median else ""
 
 
-def cpus_of(machine: str) -> str:
-    return machine.partition(",")[0]
-
-
-def other_cpus(results: Results, machine: str) -> str:
-    """Names the rows that were not measured on the usual machine."""
-    others = {f"{row.name}: {cpus_of(results[name].machine)}" for row in ROWS
-              for name, _ in row.sources
-              if name in results and cpus_of(results[name].machine) != cpus_of(machine)}
-    return f" ({'; '.join(sorted(others))})" if others else ""
+def cpus(results: Results) -> str:
+    """Of each machine on which a figure of the table was measured."""
+    machines = (results[name].machine for row in ROWS for name, _ in row.sources if name in results)
+    return ", or ".join(dict.fromkeys(machine.partition(",")[0] for machine in machines))
 
 
 def why_empty(results: Results, name: str, case: str, system: str) -> str:
@@ -101,13 +95,13 @@ def durable(results: Results) -> tables.Table:
     return table
 
 
-def blocks(results: Results, machine: str) -> dict[str, str]:
+def blocks(results: Results) -> dict[str, str]:
     """The text between each pair of markers, by their name."""
     table, gaps = transports(results)
     further = (f"The peers are furthest ahead here:\n\n{charts.peers_ahead(results, DEFEATS)}\n\n"
                f"{tables.markdown(durable(results))}")
     first = tables.markdown(table)
-    remarks = [CONDITIONS.format(cpus=cpus_of(machine), others=other_cpus(results, machine)), *gaps]
+    remarks = [CONDITIONS.format(cpus=cpus(results)), *gaps]
     if "†" in first + further:
         remarks.append(f"† varied by more than {SPREAD_MAX * 100:g} %.")
     return {"headline": f"{first}\n\n{' '.join(remarks)}", "further figures": further}

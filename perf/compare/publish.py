@@ -64,10 +64,10 @@ def origins(found: Results) -> str:
                             ["all others", *usual]])
 
 
-def readme(root: Path, found: Results, machine: str) -> str:
+def readme(root: Path, found: Results) -> str:
     """README.md, with the text between each pair of markers written anew."""
     text = (root / "README.md").read_text(encoding="utf-8")
-    for name, block in headline.blocks(found, machine).items():
+    for name, block in headline.blocks(found).items():
         begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
         head, _, rest = text.partition(begin)
         if end not in rest:
@@ -96,7 +96,7 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         return re.sub(r"{{(.*?)}}", lambda m: blocks[m[1]] if m[1] in blocks
                       else section_block(m[1], found, said), text)
 
-    return {**{page: fill(page) for page in PAGES}, "README.md": readme(root, found, machine),
+    return {**{page: fill(page) for page in PAGES}, "README.md": readme(root, found),
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}
 
 

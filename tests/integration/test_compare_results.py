@@ -237,7 +237,7 @@ class Publishing(unittest.TestCase):
                                       skipped="there is no guest")
         self.store_and_publish(found)
         for part in ("| Corosync | 80 µs | 12,000 msg/s |", "UDP** | 20 µs | 49,000 msg/s |",
-                     "2 cores of X (RDMA: another). ", "Empty for RDMA: there is no guest.",
+                     "2 cores of X, or another. ", "Empty for RDMA: there is no guest.",
                      "## Using it"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",

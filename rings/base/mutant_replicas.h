@@ -187,6 +187,7 @@
 	X(fitness_odd_donates, "a replica that differs gives a peer its snapshot") \
 	X(fitness_any_donor, "a replica asks a peer that differs for its snapshot") \
 	X(fitness_odd_leads, "a replica that differs stays the sequencer") \
+	X(fitness_odd_is_chosen, "an election may choose a replica that is known to differ") \
 	X(fitness_odd_keeps_sessions, "nobody ends the sessions of a replica that differs") \
 	X(fitness_check_keeps_sessions, "only a report shows that a session's owner differs") \
 	X(fitness_undecided_acquits, "a check without a majority ends an earlier verdict") \
@@ -222,6 +223,7 @@
 	X(service_follows_uncommitted, "followers get all that is on the disk") \
 	X(service_mirror_holds_log, "a stuck mirror keeps the program's snapshot") \
 	X(service_client_waits, "a client stays with a replica that hangs") \
+	X(failover_pong_after_goodbye, "a replica shows signs of life behind its GOODBYE") \
 	X(failover_backlog_is_life, "a client notices a dead replica only behind its backlog") \
 	X(failover_query_retried_for_ever, "a slow query goes from replica to replica") \
 	X(failover_no_backoff, "clients retry an absent group at full speed") \

@@ -113,13 +113,14 @@ bool cn_durable_is_known_unfit(const struct cn_durable *d, uint32_t id)
 }
 
 const struct cn_durable_peer *cn_durable_fit_peer(
-	const struct cn_durable *d, enum cn_replica_duty duty)
+	const struct cn_durable *d, enum cn_replica_duty duty, uint64_t except)
 {
 	for (const struct cn_durable_peer *p = d->group.peers;
 		p < d->group.peers + d->group.n_peers; p++) {
 		const struct cn_durable_report *r = cn_durable_report_of(d, p);
 
-		if (r != NULL && r->is_copy && cn_durable_record_of(d, p->id) == &p->record &&
+		if (p->incarnation != except && r != NULL && r->is_copy &&
+			cn_durable_record_of(d, p->id) == &p->record &&
 			cn_durable_keeps_up(d, p->record.logged) &&
 			cn_durable_peer_is_fit(d, p, duty)) {
 			return p;
@@ -134,5 +135,5 @@ bool cn_durable_attracts_clients(const struct cn_durable *d)
 	return cn_durable_is_fit(d, CN_DUTY_ADMIT) ||
 	       (cn_durable_is_fit(d, CN_DUTY_SERVE) &&
 		       d->fitness.handshakes == CN_HANDSHAKES_SOME &&
-		       cn_durable_fit_peer(d, CN_DUTY_ADMIT) == NULL);
+		       cn_durable_fit_peer(d, CN_DUTY_ADMIT, 0) == NULL);
 }

@@ -28,8 +28,12 @@ bool cn_durable_peer_is_fit(
 /** @return whether a peer with this id is unfit to serve. @role owner */
 bool cn_durable_is_known_unfit(const struct cn_durable *d, uint32_t id);
 
-/** @return a voter that works in this epoch and is fit for the duty; or NULL. @role owner */
+/**
+ * @param except an incarnation, or 0
+ * @return a voter that works in this epoch and is fit for the duty; or NULL
+ * @role owner
+ */
 const struct cn_durable_peer *cn_durable_fit_peer(
-	const struct cn_durable *d, enum cn_replica_duty duty);
+	const struct cn_durable *d, enum cn_replica_duty duty, uint64_t except);
 
 #endif

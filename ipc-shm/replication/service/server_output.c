@@ -74,7 +74,9 @@ void cn_server_on_attach(
 
 void cn_server_pong(struct cn_service_connection *c)
 {
-	if (c->output.len == 0) {
+	/* A client that has yet to read its GOODBYE would take a PONG for a reason to stay. */
+	if (c->output.len == 0 &&
+		(c->phase != CN_CONNECTION_CLOSING || CN_MUTANT(failover_pong_after_goodbye))) {
 		cn_service_put(&c->output,
 			&(struct cn_service_frame){
 				.kind = CN_SERVICE_PONG, .index = c->server->standing.applied},

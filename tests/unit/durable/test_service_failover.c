@@ -41,6 +41,26 @@ static void busy_client_leaves_a_hung_replica(void **state)
 	assert_backlog_is_worked_off();
 }
 
+/** A's GOODBYE lies behind the backlog, and each of A's sweeps finds a new request unread. */
+static void busy_client_leaves_after_a_goodbye(void **state)
+{
+	(void)state;
+	begin_with_backlog();
+	a->runs_alone = true;
+	cn_bed_cut_off(a, true);
+	while (report(a).clients != 0 && bed.now < CN_SEC(10)) {
+		cn_bed_serve(CN_MS(10));
+	}
+	cn_bed_cut_off(a, false);
+	assert_int_equal(of(x)->n_connections, 1);
+	for (uint32_t i = 0; i < 100; i++) {
+		submit(x, REQUEST(0));
+		cn_sim_port_spend(&bed.ports[0], CN_MS(10));
+		cn_bed_serve(CN_MS(10));
+	}
+	assert_int_equal(of(x)->n_connections, 2);
+}
+
 static void busy_client_stays_with_a_sound_replica(void **state)
 {
 	(void)state;
@@ -250,6 +270,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		PLAY(busy_client_leaves_a_dead_replica),
 		PLAY(busy_client_leaves_a_hung_replica),
+		PLAY(busy_client_leaves_after_a_goodbye),
 		PLAY(busy_client_stays_with_a_sound_replica),
 		PLAY(handshake_does_not_wait_for_dones),
 		PLAY(backlog_comes_before_the_final_error),

@@ -162,6 +162,23 @@ static void odd_sequencer_resigns(void **state)
 	assert_works(x);
 }
 
+/** The first answers are those of B, which is passed over, and of C. */
+static void odd_replica_is_not_chosen(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	begin_service();
+	make_odd(c);
+	make_sequencer(b);
+	epoch = a->d->election.epoch;
+	a->disk_delay = CN_MS(5);
+	cn_direct_depose(b->d, CN_ELECT_TIMEOUT);
+	cn_bed_serve(COMPARED);
+	assert_true(cn_durable_sequences(a->d));
+	assert_int_equal(a->d->election.epoch, epoch + 1);
+}
+
 /** Otherwise every timer would wait for a stand-in. */
 static void first_fit_voter_leads_an_ordered_epoch(void **state)
 {
@@ -614,6 +631,7 @@ int main(int argc, char **argv)
 		PLAY(others_end_the_odd_replicas_sessions),
 		PLAY(failing_handshakes_turn_the_balancer_away),
 		DIRECT_PLAY(odd_sequencer_resigns),
+		DIRECT_PLAY(odd_replica_is_not_chosen),
 		ORDERED_PLAY(first_fit_voter_leads_an_ordered_epoch),
 		DIRECT_PLAY(two_odd_replicas_take_no_turns),
 		PLAY(restart_of_the_peers_acquits_nobody),

@@ -42,6 +42,29 @@ static uint64_t incumbent(const struct cn_durable *d)
 	return latest->flags & CN_RECORD_SEQUENCES ? latest->incarnation : 0;
 }
 
+/**
+ * The answers do not say who differs, and a sequencer that does would resign at once. So beside
+ * such a replica the proposal names a fit one.
+ *
+ * @return 0 if the answers are to decide
+ */
+static uint64_t fit_candidate(const struct cn_durable *d, uint64_t passed_over)
+{
+	const struct cn_durable_peer *peer = cn_durable_fit_peer(d, CN_DUTY_SERVE, passed_over);
+	bool all_are_fit = cn_durable_is_fit(d, CN_DUTY_SERVE);
+
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		all_are_fit &= cn_durable_peer_is_fit(d, &d->group.peers[i], CN_DUTY_SERVE);
+	}
+	if (all_are_fit || CN_MUTANT(fitness_odd_is_chosen)) {
+		return 0;
+	}
+	if (d->host.incarnation != passed_over && cn_durable_reason(d) == CORONET_REASON_NONE) {
+		return d->host.incarnation;
+	}
+	return peer != NULL ? peer->incarnation : 0;
+}
+
 enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_propose *p)
 {
 	const struct cn_direct_choice *c = &d->direct.choice;
@@ -52,7 +75,9 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 	}
 	p->passed_over = c->passed_over;
 	p->sequencer = c->candidate != 0 ? c->candidate : incumbent(d);
-	p->sequencer = p->sequencer != p->passed_over ? p->sequencer : 0;
+	if (p->sequencer == 0 || p->sequencer == p->passed_over) {
+		p->sequencer = fit_candidate(d, p->passed_over);
+	}
 	return CN_DURABLE_PROPOSE_DIRECT;
 }
 
@@ -140,7 +165,7 @@ static void resign_if_due(struct cn_durable *d)
 	const struct cn_durable_peer *successor =
 		cn_durable_is_fit(d, CN_DUTY_SERVE) || CN_MUTANT(fitness_odd_leads)
 			? NULL
-			: cn_durable_fit_peer(d, CN_DUTY_SERVE);
+			: cn_durable_fit_peer(d, CN_DUTY_SERVE, 0);
 
 	if (successor != NULL || should_resign(d)) {
 		d->direct.choice.candidate = successor != NULL ? successor->incarnation : 0;

@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import time
 from argparse import Namespace
@@ -144,6 +145,9 @@ def on_devices(disk: Disk, args: Namespace) -> None:
         content = data[:100] + bytes(MIB) + data[100:] + bytes(MIB - 1) + data[-1:]
         everywhere(disk, 0, content)
         disk.kill_servers(1)
+        # Node 2 would otherwise write its next checkpoint into the label meanwhile.
+        disk.servers[2].send_signal(signal.SIGSTOP)
+        os.waitpid(disk.servers[2].pid, os.WUNTRACED)
         refused(second, "mounted, or in use")
         disk.kill_servers(2)
         refused(second, "is not this node's volume")

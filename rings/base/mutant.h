@@ -8,6 +8,7 @@
 #define CN_MUTANT_H
 
 #include "rings/base/mutant_replicas.h"
+#include "rings/base/mutant_service.h"
 
 /** X(name, what the fault does). tests/sim/test_mutants.py names the predicate that each breaks. */
 /* clang-format off */
@@ -157,7 +158,7 @@
 	X(held_forever, "senders stay held when the slow reader is gone") \
 	X(numbers_unsorted, "each node numbers the groups in the order in which it met them") \
 	X(short_header_kept, "a waiting message keeps its short header in the next ring") \
-	CN_REPLICA_MUTANTS(X) \
+	CN_REPLICA_MUTANTS(X) CN_SERVICE_MUTANTS(X) \
 	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \

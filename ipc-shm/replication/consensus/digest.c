@@ -115,7 +115,8 @@ static void merge(
 
 	if (kept->difference == CN_DIFFERENCE_ODD && v->difference == CN_DIFFERENCE_UNDECIDED &&
 		!CN_MUTANT(fitness_undecided_acquits)) {
-		kept->epoch = is_later ? v->epoch : kept->epoch;
+		/* A peer's repetition may follow an acquittal that this replica has missed. */
+		kept->epoch = repeated ? kept->epoch : v->epoch;
 	} else if (is_later || (v->epoch == kept->epoch && v->difference == CN_DIFFERENCE_ODD &&
 				       kept->difference == CN_DIFFERENCE_UNDECIDED)) {
 		*kept = *v;

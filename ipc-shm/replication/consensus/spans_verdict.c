@@ -47,7 +47,7 @@ static bool leads_majority(const struct cn_durable *d, const struct cn_spans_pee
 	return 2 * n > d->history.voters.n;
 }
 
-/** @return whether half of the voters could agree against this replica, by what they have found */
+/** @return whether the other voters could be a majority that agrees, or only one of them is left */
 static bool others_uphold_verdict(const struct cn_durable *d)
 {
 	const struct cn_spans_peer *const end = d->spans.peers + d->spans.n_peers;
@@ -60,7 +60,7 @@ static bool others_uphold_verdict(const struct cn_durable *d)
 			n -= cn_durable_is_voter(voters, b->id) &&
 			     match_between(a, b) == CN_SPANS_DIFFERENT;
 		}
-		if (cn_durable_is_voter(voters, a->id) && 2 * n >= voters->n) {
+		if (cn_durable_is_voter(voters, a->id) && (2 * n > voters->n || voters->n == 2)) {
 			return true;
 		}
 	}

@@ -105,6 +105,9 @@ def cross_signed(args):
             finds(g, "replica_certificate", "may refuse", "CN=root", "has expired")
             g.probes(1, 200)
             g.connect(**g.files(g.gateway, ca=root.cert_file)).works().close()
+        install(g, chain_of(g, own=PAST)[0], g.ca)
+        g.warns("replica_certificate", "The earlier certificates stay in use")
+        g.connect(**g.files(g.gateway, ca=root.cert_file)).works().close()
 
 
 def unknown_root(args):

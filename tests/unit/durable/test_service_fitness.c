@@ -250,6 +250,20 @@ static void own_restart_without_a_majority_acquits_nobody(void **state)
 	assert_int_equal(c->d->log.stored.differs, 0);
 }
 
+/** Two against two is no majority. */
+static void second_of_four_with_the_same_rules_acquits(void **state)
+{
+	(void)state;
+	cn_bed_service_open(4);
+	start(d);
+	start_all();
+	connect_to(x, a, CONFIG(.name = "x"));
+	make_odd(c);
+	d->odd_reply = 1;
+	restart(d);
+	assert_reason(c, NONE);
+}
+
 static void remove_b(void)
 {
 	cn_bed_stop(b);
@@ -405,6 +419,24 @@ static void only_equality_ends_a_checks_verdict(void **state)
 	remove_b();
 	assert_reason(c, DIFFERS);
 	assert_reason(a, NONE);
+}
+
+/** A has missed C's acquittal, and hears from B of a later check that was undecided. */
+static void repetition_renews_no_verdict(void **state)
+{
+	const struct cn_durable_verdict *kept;
+	struct cn_durable_verdict later;
+
+	(void)state;
+	begin_service();
+	tell(c, CN_DIFFERENCE_ODD);
+	kept = a->d->digests.verdicts;
+	later = (struct cn_durable_verdict){kept->epoch + 2, kept->id, CN_DIFFERENCE_UNDECIDED};
+	cn_durable_on_verdicts(a->d,
+		&(struct cn_durable_msg){.header = cn_durable_header(b->d, CN_DURABLE_VERDICTS),
+			.data = (const uint8_t *)&later,
+			.len = sizeof later});
+	assert_true(kept->epoch < later.epoch);
 }
 
 /** The daemons of release 0.3.0 pass no reports on, so only the check tells the peers. */
@@ -637,6 +669,7 @@ int main(int argc, char **argv)
 		PLAY(restart_of_the_peers_acquits_nobody),
 		PLAY(restart_beside_a_second_odd_replica_acquits_nobody),
 		PLAY(own_restart_without_a_majority_acquits_nobody),
+		PLAY(second_of_four_with_the_same_rules_acquits),
 		PLAY(removal_of_a_peer_acquits_nobody),
 		PLAY(odd_replica_gives_no_snapshot),
 		PLAY(odd_replica_is_not_asked),
@@ -646,6 +679,7 @@ int main(int argc, char **argv)
 		PLAY(sole_voter_takes_its_odd_snapshot),
 		PLAY(check_bars_only_a_minority),
 		PLAY(only_equality_ends_a_checks_verdict),
+		PLAY(repetition_renews_no_verdict),
 		PLAY(check_alone_frees_the_odd_replicas_sessions),
 		PLAY(check_ends_no_session_of_an_old_replica),
 		PLAY(odd_own_state_is_replaced_at_the_start),

@@ -173,6 +173,14 @@ static bool works(const struct cn_certificates *c)
 	return c->defect == NULL && c->validity.lapsed.until == 0;
 }
 
+/** Worst first. A reload must not make it worse. */
+enum standing { FAILS, MAY_WORK, WORKS };
+
+static enum standing standing_of(const struct cn_certificates *c)
+{
+	return works(c) ? WORKS : cn_certificates_may_work(c) ? MAY_WORK : FAILS;
+}
+
 /** Writes how a certificate that has lapsed or is due stands, and the remedy. */
 static const char *date(const struct cn_validity_subject *s, time_t now, char *ret, size_t cap)
 {
@@ -204,7 +212,7 @@ static bool blame_failure(struct reading *r)
 	return blame(r, v->lapsed.is_in_ca_file ? CA : CERT, v->lapsed.is_own ? text : predicate);
 }
 
-static bool parse(struct reading *r, bool must_work)
+static bool parse(struct reading *r, enum standing least)
 {
 	r->result.context = cn_tls_new_certified_context();
 	if (r->result.context == NULL) {
@@ -218,21 +226,24 @@ static bool parse(struct reading *r, bool must_work)
 		return blame_with_reason(r, CA);
 	}
 	r->result.defect = r->result.is_server ? defect_of(r->result.context) : NULL;
-	return !must_work || works(&r->result) || blame_failure(r);
+	return standing_of(&r->result) >= least || blame_failure(r);
 }
 
 static bool load(struct cn_certificates *c)
 {
 	struct reading r = {.files = &c->files, .result.is_server = c->is_server};
-	const bool must_work = c->context != NULL && cn_certificates_check(c);
+	enum standing least = FAILS;
 	bool ok = true;
 
+	if (c->context != NULL) {
+		least = cn_certificates_check(c) ? WORKS : standing_of(c);
+	}
 	for (unsigned i = 0; i < N_FILES && ok; i++) {
 		ok = cn_watched_files_read(&c->files, i, file_names[i], &r.texts[i]);
 	}
 	cn_fork_guard_enter(CN_GUARD_OPENSSL);
 	ERR_clear_error();
-	ok = ok && parse(&r, must_work);
+	ok = ok && parse(&r, least);
 	SSL_CTX_free(ok ? c->context : r.result.context);
 	sk_X509_pop_free(r.chain, X509_free);
 	sk_X509_pop_free(r.authorities, X509_free);

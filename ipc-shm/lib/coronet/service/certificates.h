@@ -39,6 +39,12 @@ void cn_certificates_reload(struct cn_certificates *c);
 /** Brings `validity` up to the wall clock. @return whether handshakes can work. @role owner */
 bool cn_certificates_check(struct cn_certificates *c);
 
+/** @return whether the only fault is one that peers may ignore. @role owner */
+static inline bool cn_certificates_may_work(const struct cn_certificates *c)
+{
+	return c->defect == NULL && c->validity.may_be_ignored;
+}
+
 /** Writes why handshakes cannot work into ret[cap]: a sentence, or "". @role owner */
 void cn_certificates_explain_failure(const struct cn_certificates *c, char *ret, size_t cap);
 

@@ -244,9 +244,8 @@ static void report_handshakes(const struct cn_service_listener *l)
 	enum cn_handshakes which = k->is_forbidden ? CN_HANDSHAKES_NONE : CN_HANDSHAKES_ALL;
 
 	if (!k->is_forbidden && k->certificates_fail) {
-		const bool may_work = c->defect == NULL && c->validity.may_be_ignored;
-
-		which = may_work || k->keys.full.n != 0 ? CN_HANDSHAKES_SOME : CN_HANDSHAKES_NONE;
+		which = cn_certificates_may_work(c) || k->keys.full.n != 0 ? CN_HANDSHAKES_SOME
+									   : CN_HANDSHAKES_NONE;
 	}
 	cn_durable_note_handshakes(l->server.replica, which,
 		c->context != NULL ? (uint64_t)CN_MAX(c->validity.valid_until, 1) : 0);

@@ -97,9 +97,7 @@ bool cn_replica_query_is_fit(
 	struct cn_report_sections sections;
 
 	cn_replica_query_sections(s, r, &sections);
-	return cn_replica_query_is_copy(s, r) &&
-	       cn_is_fit(sections.fitness.doubts | cn_doubts_of_replies(sections.logic.verdict),
-		       duty);
+	return cn_replica_query_is_copy(s, r) && cn_is_fit(cn_doubts_of(&sections), duty);
 }
 
 uint32_t cn_replica_query_version(const struct cn_status *s, const struct cn_replica_group *g)

@@ -15,7 +15,8 @@
 enum cn_replica_doubt {
 	CN_DOUBT_DIFFERS = 1,    /**< its state or its replies, from an agreeing majority's */
 	CN_DOUBT_UNCOMPARED = 2, /**< its replay is still being compared with the peers' */
-	CN_DOUBT_HANDSHAKE = 4   /**< the TLS handshakes of new clients fail */
+	CN_DOUBT_HANDSHAKE = 4,  /**< the TLS handshakes of new clients fail */
+	CN_DOUBT_OUTVOTED = 8 /**< its replies have differed, in any run since they last agreed */
 };
 
 /** Each duty is the set of doubts that bar a replica from it. */
@@ -27,7 +28,9 @@ enum cn_replica_duty {
 	/** To fire timers, give a snapshot for a backup, and be what a stop relies on. */
 	CN_DUTY_VOUCH = CN_DOUBT_DIFFERS | CN_DOUBT_UNCOMPARED,
 	/** To be sent new clients. */
-	CN_DUTY_ADMIT = CN_DOUBT_DIFFERS | CN_DOUBT_HANDSHAKE
+	CN_DUTY_ADMIT = CN_DOUBT_DIFFERS | CN_DOUBT_HANDSHAKE,
+	/** To acquit a peer that was outvoted, by making the same replies. */
+	CN_DUTY_ACQUIT = CN_DOUBT_OUTVOTED
 };
 
 struct cn_fitness_report {
@@ -40,10 +43,10 @@ static inline bool cn_is_fit(uint32_t doubts, enum cn_replica_duty duty)
 	return (doubts & (uint32_t)duty) == 0;
 }
 
-/** Release 0.5.0 reports no doubts, but the verdict on its replies. */
+/** @param verdict enum cn_replies_verdict */
 static inline uint32_t cn_doubts_of_replies(uint32_t verdict)
 {
-	return verdict == CN_REPLIES_DIFFER    ? CN_DOUBT_DIFFERS
+	return verdict == CN_REPLIES_DIFFER    ? CN_DOUBT_DIFFERS | CN_DOUBT_OUTVOTED
 	       : verdict == CN_REPLIES_PENDING ? CN_DOUBT_UNCOMPARED
 					       : 0;
 }

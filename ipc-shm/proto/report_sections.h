@@ -92,6 +92,12 @@ struct cn_report_sections {
 	struct cn_fitness_report fitness;
 };
 
+/** Release 0.5.0 reports no doubts, but the verdict on its replies. @role any */
+static inline uint32_t cn_doubts_of(const struct cn_report_sections *s)
+{
+	return s->fitness.doubts | cn_doubts_of_replies(s->logic.verdict);
+}
+
 /**
  * @param dst [CN_REPORT_SECTIONS_MAX]
  * @return bytes written

@@ -102,6 +102,10 @@
 	X(durable_replaced_goes_on, "a group goes on beside the one that has replaced it") \
 	X(durable_truncates_committed, "committed entries give way to a history without them") \
 	X(durable_snapshot_over_fork, "a snapshot replaces a log that is known to have diverged") \
+	X(durable_forked_donor, "a replica on an abandoned branch is asked for its snapshot") \
+	X(durable_base_unchecked, "a log as long as the history's passes for it") \
+	X(durable_search_skips_commit, "the search for a fork steps over the last committed entry") \
+	X(durable_install_keeps_fork, "a snapshot empties a forked log, but not its state") \
 	X(durable_undated_epoch, "the first epoch after an outage keeps the log's old time") \
 	X(durable_commit_unstored, "a restart forgets which entries are committed") \
 	X(durable_trusts_index_0, "a lost state passes for the one that began the group") \
@@ -172,6 +176,7 @@
 	X(fitness_check_keeps_sessions, "only a report shows that a session's owner differs") \
 	X(fitness_undecided_acquits, "a check without a majority ends an earlier verdict") \
 	X(fitness_own_restart_acquits, "a restart needs a new majority against the same rules") \
+	X(fitness_outvoted_acquits, "two replicas that were outvoted acquit each other") \
 	X(fitness_uncompared_fires, "timers fire before the replay is compared") \
 	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \

@@ -35,15 +35,7 @@ SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_s
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
           "C": "sim_mirror", "W": "load/sim_load"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
-EDGES = "tests/unit/durable/test_durable_edges"
-DIRECT = "tests/unit/durable/test_durable_direct"
-SERVICE = "tests/unit/durable/test_durable_service"
-FAILOVER = "tests/unit/durable/test_service_failover"
-LOAD = "tests/unit/durable/test_service_load"
-ACCESS = "tests/unit/durable/test_service_access"
-RETENTION = "tests/unit/durable/test_durable_retention"
-UPGRADE = "tests/unit/durable/test_service_upgrade"
-FITNESS = "tests/unit/durable/test_service_fitness"
+BED = "tests/unit/durable"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -293,6 +285,10 @@ MUTANTS = {
     "durable_replaced_goes_on": "a_replaced_group_ends",
     "durable_truncates_committed": "the_last_copy_is_kept",
     "durable_snapshot_over_fork": "the_last_copy_is_kept_through_restarts",
+    "durable_forked_donor": "a_fork_gives_no_snapshot",
+    "durable_base_unchecked": "a_fork_as_long_as_the_history_publishes_nothing",
+    "durable_search_skips_commit": "a_short_snapshot_replaces_no_commit",
+    "durable_install_keeps_fork": "a_short_snapshot_rolls_a_fork_back",
     "durable_undated_epoch": "the_last_copy_is_kept",
     "durable_commit_unstored": "the_last_copy_is_kept",
     "durable_trusts_index_0": "a_creator_that_has_lost_its_state_fetches_it",
@@ -386,6 +382,7 @@ MUTANTS = {
     "fitness_odd_keeps_sessions": "others_end_the_odd_replicas_sessions",
     "fitness_check_keeps_sessions": "check_alone_frees_the_odd_replicas_sessions",
     "fitness_undecided_acquits": "only_equality_ends_a_checks_verdict",
+    "fitness_outvoted_acquits": "two_that_were_outvoted_do_not_acquit_each_other",
     "fitness_own_restart_acquits": "own_restart_without_a_majority_acquits_nobody",
     "fitness_uncompared_fires": "V4",
     "fitness_uncompared_backs_up": "backup_waits_for_the_comparison",
@@ -493,16 +490,26 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE, ACCESS,
-             FITNESS]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load",
+             *sorted({program_of(play) for play in MUTANTS.values() if play.islower()})]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
             return " ".join(step) + "\n" + out
     return None
+
+
+@functools.cache
+def program_of(play):
+    """The unit test, below a build, whose source has this directed play."""
+    for name in sorted(os.listdir(os.path.join(ROOT, BED))):
+        with open(os.path.join(ROOT, BED, name), encoding="utf-8") as f:
+            if f"void {play}(void **state)" in f.read():
+                return f"{BED}/{name.removesuffix('.c')}"
+    raise SystemExit(f"no file of {BED} has the play {play}")
 
 
 def programs(path, predicate):
@@ -555,12 +562,7 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
-                 "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
-                 "identities": UPGRADE, "spans": UPGRADE, "access": ACCESS, "fitness": FITNESS,
-                 "snapshot": FITNESS, "follower": FITNESS, "room": RETENTION}
-        program = plays.get(name.split("_")[0], EDGES)
-        out = call([os.path.join(path, program), name, predicate])[1]
+        out = call([os.path.join(path, program_of(predicate)), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:
         out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]

@@ -45,6 +45,14 @@ void cn_durable_mismatch(struct cn_durable *d)
 	}
 }
 
+/** @return whether this point is not the history's, as far as the epoch's base shows */
+static bool contradicts_base(const struct cn_durable *d, const struct cn_log_point *point)
+{
+	return point->index == d->history.base.index &&
+	       !cn_durable_same_point(point, &d->history.base) &&
+	       !CN_MUTANT(durable_base_unchecked);
+}
+
 static void begin_search(struct cn_durable *d)
 {
 	struct cn_durable_catch_up *c = &d->catch_up;
@@ -53,8 +61,9 @@ static void begin_search(struct cn_durable *d)
 
 	cn_assert(c->match == CN_MATCH_UNKNOWN && !d->log.appending);
 	/* An epoch numbers its entries once, so of two logs that end in it, one is a prefix. */
-	if (!c->distrust && (last->epoch == d->election.epoch ||
-				    (last->epoch == base->epoch && last->index <= base->index))) {
+	if (!c->distrust && !contradicts_base(d, last) &&
+		(last->epoch == d->election.epoch ||
+			(last->epoch == base->epoch && last->index <= base->index))) {
 		c->match = CN_MATCH_EQUAL;
 		return;
 	}
@@ -62,9 +71,15 @@ static void begin_search(struct cn_durable *d)
 	c->hi = CN_MIN(last->index, base->index) + 1;
 	c->step = 1;
 	c->match = CN_MATCH_SEARCHING;
-	if (c->lo >= c->hi) {
+	if (c->lo >= c->hi || contradicts_base(d, &d->log.snapshot.point)) {
 		cn_durable_diverged(d);
 	}
+}
+
+/** The entries up to here are never removed. */
+static uint64_t irrevocable(const struct cn_durable *d)
+{
+	return d->config.no_sync ? 0 : CN_MAX(d->log.safe, d->log.committed);
 }
 
 static void narrow(struct cn_durable *d, bool equal)
@@ -75,8 +90,7 @@ static void narrow(struct cn_durable *d, bool equal)
 	if (equal || CN_MUTANT(durable_keeps_conflict)) {
 		c->lo = c->probe.index;
 	} else {
-		d->log.diverged |= !d->config.no_sync &&
-				   c->probe.index <= CN_MAX(d->log.safe, d->log.committed);
+		d->log.diverged |= c->probe.index <= irrevocable(d);
 		c->hi = c->probe.index;
 		c->step = CN_MIN(c->step, c->hi) * STEP_FACTOR;
 	}
@@ -112,6 +126,10 @@ static void search(struct cn_durable *d)
 	uint64_t index = c->hi - CN_MIN(c->step, (c->hi - c->lo) / 2);
 
 	cn_assert(c->match == CN_MATCH_SEARCHING && c->lo < c->hi);
+	/* An earlier probe may be trimmed, and a snapshot then replace committed entries unseen. */
+	if (irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
+		index = CN_MAX(index, irrevocable(d));
+	}
 	if (c->hi == c->lo + 1) {
 		c->match = CN_MATCH_TRUNCATING;
 	} else if (index == d->log.last.index) {

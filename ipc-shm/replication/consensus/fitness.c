@@ -39,9 +39,11 @@ static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
 void cn_durable_fitness_tick(struct cn_durable *d)
 {
 	struct cn_durable_fitness *f = &d->fitness;
-	const uint32_t doubts = cn_doubts_of_replies(d->spans.verdict.verdict) |
-				doubts_of_check(d, d->log.state.replica) |
-				(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
+	const uint32_t doubts =
+		cn_doubts_of_replies(d->spans.verdict.verdict) |
+		doubts_of_check(d, d->log.state.replica) |
+		(d->log.state.differs & CN_DIFFERS_REPLIES ? CN_DOUBT_OUTVOTED : 0) |
+		(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
 
 	if (doubts != f->own.doubts) {
 		f->own.doubts = doubts;

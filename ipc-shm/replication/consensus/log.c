@@ -254,11 +254,30 @@ static void truncated(struct cn_durable *d, const struct cn_store_request *r)
 	d->counters.truncations++;
 }
 
+/** Takes back what rests on the entries behind `index`. @return false if the replica has diverged
+ */
+static bool revoke_behind(struct cn_durable *d, uint64_t index)
+{
+	/* The state need not come from a damaged log's entries, so this shows no loss. */
+	if (d->log.state.mark != CN_MARK_NONE && d->log.safe <= index &&
+		cn_durable_held(d) > index) {
+		cn_durable_discard_state(d);
+	}
+	return cn_durable_roll_back(d, index);
+}
+
 static void installed(struct cn_durable *d, const struct cn_store_request *r)
 {
 	struct cn_durable_log *log = &d->log;
 
 	if (r->result == CN_STORE_OK) {
+		/* The log had another entry at the snapshot's point, so the store has emptied it.
+		 */
+		if (r->last.index <= log->last.index &&
+			!cn_durable_same_point(&r->last, &log->last) &&
+			!CN_MUTANT(durable_install_keeps_fork)) {
+			(void)revoke_behind(d, r->last.index - 1);
+		}
 		log->snapshot = d->snapshot.info;
 		log->snapshot_len = r->len;
 		log->padding = 0;
@@ -419,15 +438,9 @@ static bool may_try(struct cn_durable *d)
 
 static void truncate_log(struct cn_durable *d, uint64_t index)
 {
-	struct cn_durable_log *log = &d->log;
-
-	/* The state need not come from a damaged log's entries, so this shows no loss. */
-	if (log->state.mark != CN_MARK_NONE && log->safe <= index && cn_durable_held(d) > index) {
-		cn_durable_discard_state(d);
-	}
-	if (cn_durable_roll_back(d, index)) {
-		log->io.request.index = index;
-		cn_durable_submit(d, &log->io, CN_STORE_TRUNCATE, truncated);
+	if (revoke_behind(d, index)) {
+		d->log.io.request.index = index;
+		cn_durable_submit(d, &d->log.io, CN_STORE_TRUNCATE, truncated);
 	}
 }
 

@@ -68,8 +68,7 @@ static void hear_peer(
 	*entry = (struct cn_durable_report){.member = sender,
 		.id = r->id,
 		.reason = r->reason,
-		.doubts = r->sections.fitness.doubts |
-			  cn_doubts_of_replies(r->sections.logic.verdict),
+		.doubts = cn_doubts_of(&r->sections),
 		.is_copy = r->is_copy,
 		.has_clients = r->service.clients != 0,
 		.heard_at = d->host.clock(d->host.env),

@@ -22,7 +22,10 @@ void cn_spans_end_run(struct cn_durable *d)
 	s->is_due = true;
 	s->n_changes++;
 	for (struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		*p = (struct cn_spans_peer){.id = p->id, .heard = p->heard, .verdict = p->verdict};
+		*p = (struct cn_spans_peer){.id = p->id,
+			.heard = p->heard,
+			.verdict = p->verdict,
+			.may_acquit = p->may_acquit};
 	}
 }
 
@@ -172,6 +175,7 @@ void cn_spans_hear(struct cn_durable *d, const struct cn_replica_report *r)
 		s->n_changes++;
 	}
 	p->verdict = r->sections.logic.verdict;
+	p->may_acquit = cn_is_fit(cn_doubts_of(&r->sections), CN_DUTY_ACQUIT);
 	s->is_due = true;
 	/* A replica that stays behind would otherwise never reach the sums that it holds. */
 	if (p->sums_are_ours && p->heard.n_sums != 0 && cn_durable_epoch_is(d, p->heard.epoch)) {

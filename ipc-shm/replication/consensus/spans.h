@@ -23,6 +23,7 @@ struct cn_spans_peer {
 	/** Its last report, but the sums wait until they are reached. */
 	struct cn_spans_report heard;
 	uint32_t verdict;   /**< its own enum cn_replies_verdict */
+	bool may_acquit;    /**< by its doubts */
 	bool sums_are_ours; /**< the sums in `heard` were chosen for this replica's run */
 	bool is_settled;    /**< such sums have been compared */
 	bool has_offset;

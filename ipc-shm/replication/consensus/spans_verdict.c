@@ -67,14 +67,21 @@ static bool others_uphold_verdict(const struct cn_durable *d)
 	return false;
 }
 
+/** Two replicas that were outvoted with the same rules have the same replies. */
+static bool speaks_for_it(const struct cn_durable *d, const struct cn_spans_peer *p)
+{
+	return p->match == CN_SPANS_EQUAL && cn_durable_is_voter(&d->history.voters, p->id) &&
+	       (p->may_acquit || !(d->log.state.differs & CN_DIFFERS_REPLIES) ||
+		       CN_MUTANT(fitness_outvoted_acquits));
+}
+
 /** @return whether a majority has outvoted an earlier run, and no voter speaks for this one */
 static bool is_suspect(const struct cn_durable *d)
 {
 	const struct cn_durable_spans *s = &d->spans;
 
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		if (p->match == CN_SPANS_EQUAL && p->verdict != CN_REPLIES_DIFFER &&
-			cn_durable_is_voter(&d->history.voters, p->id)) {
+		if (speaks_for_it(d, p)) {
 			return false;
 		}
 	}
@@ -162,7 +169,7 @@ struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
 			match_by(p, d->log.state.replica, s->run) == CN_SPANS_DIFFERENT) {
 			ret = (struct cn_logic_report){
 				.verdict = CN_REPLIES_UNDECIDED, .first = p->lo + 1, .last = p->hi};
-		} else if (p->match == CN_SPANS_EQUAL && ret.verdict == CN_REPLIES_UNCOMPARED) {
+		} else if (speaks_for_it(d, p) && ret.verdict == CN_REPLIES_UNCOMPARED) {
 			ret.verdict = CN_REPLIES_AGREE;
 		}
 	}

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Durable replicas at the edges of their promise, on real daemons: disks that fall back or hang,
 second groups, recoveries, failing callbacks and wrong clocks, and what the tools say of each.
-tests/unit/durable/test_durable_edges.c has more variants, in virtual time."""
+tests/unit/durable/test_durable_{edges,forks}.c have more variants, in virtual time."""
 
 import json
 import os

@@ -12,7 +12,7 @@ import pki
 import vsrun
 from certified import Certified
 from chain import PATIENCE
-from checks import expect, expect_equal, run_parts
+from checks import NotRun, expect, expect_equal, run_parts
 
 AES128, CHACHA, AES256 = ("TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256",
                           "TLS_AES_256_GCM_SHA384")
@@ -114,11 +114,10 @@ def other_settings(g):
 
 def post_quantum(g):
     if b"X25519MLKEM768" not in pki.openssl("list", "-kem-algorithms"):
-        return "this OpenSSL has no X25519MLKEM768"
+        raise NotRun("this OpenSSL has no X25519MLKEM768; 3.5 has")
     g.begin()
     both_work(g, "Groups = X25519MLKEM768")
     expect(certified(g, "-groups", "X25519MLKEM768"), "openssl is refused")
-    return None
 
 
 def main():

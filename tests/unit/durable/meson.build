@@ -8,6 +8,9 @@ test('durable', executable('test_durable', 'test_durable.c',
 test('durable_edges', executable('test_durable_edges', 'test_durable_edges.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_forks', executable('test_durable_forks', 'test_durable_forks.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_retention', executable('test_durable_retention', 'test_durable_retention.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

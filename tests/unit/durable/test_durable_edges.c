@@ -1,52 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Directed plays at the edges of the promise: disks that fall back or are slow, second groups, lost
- * states, failing callbacks and wrong clocks. tests/sim/test_mutants.py runs one play with one rule
- * taken out: test_durable_edges [MUTANT PLAY]
+ * Directed plays at the edges of the promise: slow disks, second groups, lost states, failing
+ * callbacks and wrong clocks. tests/sim/test_mutants.py runs one play with one rule taken out:
+ * test_durable_edges [MUTANT PLAY]
  */
-#include "ipc-shm/replication/disk_log/format.h"
-#include "tests/unit/durable/steps.h"
+#include "tests/unit/durable/restart_steps.h"
 
 #define HOUR ((int64_t)CN_SEC(3600))
 
 #define assert_warning(r, name) assert_int_equal(cn_bed_status(r).warning, CN_WARNING_##name)
-
-static void restart_daemons(void)
-{
-	bed.kept = (struct cn_replica_report){0};
-}
-
-static void restart(struct cn_bed_replica *r)
-{
-	cn_bed_stop(r);
-	start(r);
-}
-
-static struct cn_simfs *back_up(struct cn_bed_replica *r)
-{
-	struct cn_simfs *backup;
-
-	cn_bed_stop(r);
-	backup = cn_bed_back_up(r);
-	start(r);
-	return backup;
-}
-
-/** A created group of A alone, with one write, that takes no snapshots. */
-static void create(void)
-{
-	cn_bed_create(a, 1);
-	start(a);
-	write_some(a, 1, 8);
-}
-
-static void add_b_and_c(void)
-{
-	start(b);
-	start(c);
-	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
-	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
-}
 
 /* The end of an epoch. */
 
@@ -89,215 +51,6 @@ static void a_later_epoch_beats_a_longer_log(void **state)
 	start(a);
 	assert_reason(b, NONE);
 	assert_int_equal(a->n_applied, 11);
-}
-
-/* Disks that fall back. */
-
-static void a_creator_without_syncs_remembers_its_set(void **state)
-{
-	(void)state;
-	cn_bed_open(3);
-	a->config.no_sync = b->config.no_sync = c->config.no_sync = true;
-	create();
-	add_b_and_c();
-	write_some(b, 30, 8);
-	cn_bed_stop(a);
-	cn_bed_cut_off(b, true);
-	cn_bed_cut_off(c, true);
-	cn_simfs_power_fail(a->fs);
-	restart_daemons();
-	start(a);
-	cn_bed_run(CN_SEC(5));
-	assert_reason(a, NO_MAJORITY);
-	cn_bed_cut_off(b, false);
-	cn_bed_cut_off(c, false);
-	cn_bed_run(CN_SEC(1));
-	assert_int_equal(a->n_applied, 31);
-}
-
-static void an_old_set_does_not_outvote_the_real_one(void **state)
-{
-	struct cn_simfs *backup;
-
-	(void)state;
-	cn_bed_open(3);
-	create();
-	backup = back_up(a);
-	add_b_and_c();
-	write_some(b, 5, 8);
-	cn_bed_restore(a, backup);
-	cn_bed_stop(b);
-	cn_bed_stop(c);
-	restart_daemons();
-	b->disk_delay = c->disk_delay = CN_MS(50);
-	cn_bed_start(b);
-	cn_bed_start(c);
-	start(a);
-	assert_reason(a, ELECTION);
-	cn_bed_run(CN_SEC(5));
-	assert_reason(a, NONE);
-	assert_int_equal(a->n_applied, 6);
-}
-
-/** A and B commit 20 writes without C. Then A is cut off, and B goes back to a backup. */
-static void lose_writes_at_b(void)
-{
-	struct cn_simfs *backup;
-
-	cn_bed_open(3);
-	start(a);
-	start(b);
-	start(c);
-	backup = back_up(b);
-	cn_bed_stop(c);
-	cn_bed_run(CN_SEC(1));
-	write_some(a, 20, 8);
-	cn_bed_run(CN_SEC(2));
-	cn_bed_cut_off(a, true);
-	cn_bed_restore(b, backup);
-}
-
-static void a_backup_waits_for_the_commit_that_a_node_remembers(void **state)
-{
-	(void)state;
-	lose_writes_at_b();
-	start(b);
-	start(c);
-	cn_bed_run(CN_SEC(30));
-	assert_reason(b, FORGOTTEN);
-	assert_reason(c, FORGOTTEN);
-	cn_bed_cut_off(a, false);
-	cn_bed_run(0);
-	assert_int_equal(b->n_applied, 20);
-	assert_int_equal(c->n_applied, 20);
-}
-
-/** Nobody remembers, so B and C go on, with so many writes. */
-static void fork_history(uint32_t n_writes, bool a_is_killed)
-{
-	uint64_t logged;
-
-	lose_writes_at_b();
-	logged = cn_bed_status(a).base.logged;
-	restart_daemons();
-	bed.reports_late = true;
-	start(b);
-	start(c);
-	bed.reports_late = false;
-	write_some(b, n_writes, 8);
-	if (a_is_killed) {
-		restart(a);
-	} else {
-		cn_bed_cut_off(a, false);
-	}
-	for (uint32_t i = 0; i < 2; i++) {
-		cn_bed_run(CN_SEC(5));
-		assert_reason(a, DIVERGED);
-		assert_int_equal(cn_bed_status(a).base.logged, logged);
-		restart(a);
-	}
-	assert_int_not_equal(cn_bed_status(b).base.rollbacks, 0);
-	write_some(b, 1, 8);
-	assert_int_equal(c->n_applied, n_writes + 1);
-}
-
-static void the_last_copy_is_kept(void **state)
-{
-	(void)state;
-	fork_history(0, false);
-	cn_bed_close();
-	fork_history(3, true);
-	cn_bed_close();
-	fork_history(40, false);
-}
-
-static void take_snapshots_at_b_and_c(void)
-{
-	const struct cn_durable_limits usual = bed.limits;
-
-	bed.limits.log_min = 80000;
-	restart(b);
-	restart(c);
-	bed.limits = usual;
-}
-
-/** A service manager starts A again and again, while the others trim their logs. */
-static void the_last_copy_is_kept_through_restarts(void **state)
-{
-	(void)state;
-	fork_history(3, true);
-	cn_bed_stop(a);
-	take_snapshots_at_b_and_c();
-	write_some(b, 100, 10000);
-	for (uint32_t i = 0; i < 2; i++) {
-		restart(a);
-		cn_bed_run(CN_SEC(5));
-		assert_reason(a, DIVERGED);
-	}
-	wipe(b);
-	wipe(c);
-	cn_bed_stop(a);
-	cn_bed_recover(a, UINT32_MAX);
-	start(a);
-	assert_int_equal(a->n_applied, 20);
-}
-
-static void the_last_copy_is_kept_if_the_fork_is_trimmed(void **state)
-{
-	(void)state;
-	lose_writes_at_b();
-	restart_daemons();
-	take_snapshots_at_b_and_c();
-	write_some(b, 12, 60000);
-	write_some(b, 20, 8);
-	cn_bed_run(CN_SEC(20));
-	assert_in_range(cn_bed_status(b).disk_len, 0, 6 * 60000);
-	restart(a);
-	cn_bed_run(CN_SEC(5));
-	assert_reason(a, DIVERGED);
-}
-
-static void files_that_vanish_before_they_are_loaded_are_repaired(void **state)
-{
-	(void)state;
-	begin(3);
-	cn_bed_stop(c);
-	cn_bed_start(c);
-	cn_simfs_delete_all(c->fs);
-	cn_bed_run(CN_SEC(1));
-	assert_int_equal(c->n_applied, 10);
-}
-
-/** C logs a write alone, removes it for the others' history, and loses the segment that says so. */
-static void an_entry_that_damage_brings_back_is_removed_again(void **state)
-{
-	char name[CN_FILE_NAME_MAX];
-	struct cn_fs *fs;
-	uint64_t number = 20;
-
-	(void)state;
-	cn_bed_open(3);
-	start(a);
-	start(b);
-	start(c);
-	write_some(c, 1, 8);
-	a->hangs = b->hangs = true;
-	write_some(c, 1, 8);
-	for (struct cn_bed_replica *r = a; r <= c; r++) {
-		cn_bed_stop(r);
-	}
-	start(a);
-	start(b);
-	start(c);
-	write_some(a, 1, 8);
-	fs = cn_simfs_fs(c->fs);
-	do {
-		cn_format_name(CN_FILE_SEGMENT, --number, name);
-	} while (fs->remove(fs, name) != 0);
-	cn_bed_run(CN_SEC(5));
-	assert_reason(c, NONE);
-	assert_int_equal(cn_bed_status(c).counters.truncations, 2);
-	assert_int_equal(cn_bed_status(c).base.rollbacks, 0);
 }
 
 /* Second groups. */
@@ -756,15 +509,7 @@ int main(int argc, char **argv)
 		TEST(nothing_is_numbered_in_a_transitional_configuration),
 		ORDERED(a_write_that_is_ordered_behind_its_epoch_is_ignored),
 		TEST(a_later_epoch_beats_a_longer_log),
-		TEST(a_creator_without_syncs_remembers_its_set),
-		TEST(an_old_set_does_not_outvote_the_real_one),
-		TEST(a_backup_waits_for_the_commit_that_a_node_remembers),
-		TEST(the_last_copy_is_kept),
-		ORDERED(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_non_voter_follows_no_single_clock),
-		TEST(the_last_copy_is_kept_through_restarts),
-		TEST(the_last_copy_is_kept_if_the_fork_is_trimmed),
-		TEST(files_that_vanish_before_they_are_loaded_are_repaired),
 		TEST(a_silent_member_delays_a_new_group),
 		TEST(empty_directories_found_nothing_beside_a_known_group),
 		TEST(two_groups_under_one_name_are_a_warning),

@@ -179,6 +179,27 @@ static void odd_replica_is_not_chosen(void **state)
 	assert_int_equal(a->d->election.epoch, epoch + 1);
 }
 
+/** A is the only fit replica that is left, and C answers first. */
+static void odd_replica_is_not_chosen_in_a_new_ring(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	begin_service();
+	make_odd(c);
+	make_sequencer(b);
+	epoch = a->d->election.epoch;
+	a->disk_delay = CN_MS(5);
+	cn_durable_transitional(a->d);
+	cn_durable_transitional(c->d);
+	cn_bed_stop(b);
+	cn_durable_regular(a->d);
+	cn_durable_regular(c->d);
+	cn_bed_serve(COMPARED);
+	assert_true(cn_durable_sequences(a->d));
+	assert_int_equal(a->d->election.epoch, epoch + 1);
+}
+
 /** Otherwise every timer would wait for a stand-in. */
 static void first_fit_voter_leads_an_ordered_epoch(void **state)
 {
@@ -248,6 +269,30 @@ static void own_restart_without_a_majority_acquits_nobody(void **state)
 	restart(c);
 	assert_reason(c, NONE);
 	assert_int_equal(c->d->log.stored.differs, 0);
+}
+
+/** A and B have the same other rules, and compare them before C has replayed its log. */
+static void two_that_were_outvoted_do_not_acquit_each_other(void **state)
+{
+	(void)state;
+	begin_with_five();
+	b->odd_reply = 1;
+	make_odd(a);
+	for (struct cn_bed_replica *r = a; r <= e; r++) {
+		cn_bed_stop(r);
+	}
+	c->disk_delay = CN_MS(50);
+	start_all();
+	cn_bed_serve(CN_SEC(10));
+	c->disk_delay = 0;
+	assert_reason(a, DIFFERS);
+	assert_reason(b, DIFFERS);
+	assert_works(x);
+	a->odd_reply = b->odd_reply = 0;
+	restart(a);
+	restart(b);
+	assert_reason(a, NONE);
+	assert_reason(b, NONE);
 }
 
 /** Two against two is no majority. */
@@ -664,11 +709,13 @@ int main(int argc, char **argv)
 		PLAY(failing_handshakes_turn_the_balancer_away),
 		DIRECT_PLAY(odd_sequencer_resigns),
 		DIRECT_PLAY(odd_replica_is_not_chosen),
+		DIRECT_PLAY(odd_replica_is_not_chosen_in_a_new_ring),
 		ORDERED_PLAY(first_fit_voter_leads_an_ordered_epoch),
 		DIRECT_PLAY(two_odd_replicas_take_no_turns),
 		PLAY(restart_of_the_peers_acquits_nobody),
 		PLAY(restart_beside_a_second_odd_replica_acquits_nobody),
 		PLAY(own_restart_without_a_majority_acquits_nobody),
+		PLAY(two_that_were_outvoted_do_not_acquit_each_other),
 		PLAY(second_of_four_with_the_same_rules_acquits),
 		PLAY(removal_of_a_peer_acquits_nobody),
 		PLAY(odd_replica_gives_no_snapshot),

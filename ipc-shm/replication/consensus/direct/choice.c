@@ -42,6 +42,15 @@ static uint64_t incumbent(const struct cn_durable *d)
 	return latest->flags & CN_RECORD_SEQUENCES ? latest->incarnation : 0;
 }
 
+/** As CORONET_REASON_NONE, but also between two epochs. */
+static bool could_serve(const struct cn_durable *d)
+{
+	return cn_durable_is_fit(d, CN_DUTY_SERVE) && d->apply.phase == CN_STATE_WHOLE &&
+	       d->log.state.mark == CN_MARK_NONE && !d->log.full &&
+	       cn_durable_is_voter(&d->history.voters, d->log.state.replica) &&
+	       cn_durable_keeps_up(d, d->log.last.index);
+}
+
 /**
  * The answers do not say who differs, and a sequencer that does would resign at once. So beside
  * such a replica the proposal names a fit one.
@@ -59,7 +68,7 @@ static uint64_t fit_candidate(const struct cn_durable *d, uint64_t passed_over)
 	if (all_are_fit || CN_MUTANT(fitness_odd_is_chosen)) {
 		return 0;
 	}
-	if (d->host.incarnation != passed_over && cn_durable_reason(d) == CORONET_REASON_NONE) {
+	if (d->host.incarnation != passed_over && could_serve(d)) {
 		return d->host.incarnation;
 	}
 	return peer != NULL ? peer->incarnation : 0;

@@ -12,7 +12,7 @@ import pki
 import vsrun
 from certified import Certified
 from chain import PATIENCE
-from checks import NotRun, expect, expect_equal, run_parts
+from checks import expect, expect_equal, run_parts
 
 AES128, CHACHA, AES256 = ("TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256",
                           "TLS_AES_256_GCM_SHA384")
@@ -113,8 +113,6 @@ def other_settings(g):
 
 
 def post_quantum(g):
-    if b"X25519MLKEM768" not in pki.openssl("list", "-kem-algorithms"):
-        raise NotRun("this OpenSSL has no X25519MLKEM768; 3.5 has")
     g.begin()
     both_work(g, "Groups = X25519MLKEM768")
     expect(certified(g, "-groups", "X25519MLKEM768"), "openssl is refused")
@@ -128,7 +126,9 @@ def main():
     args = vsrun.arguments(__doc__)
     parts = [usual_replica, cheapest_group, strict_replica]
     if args.full:
-        parts += [nothing_allowed, strict_client, other_settings, post_quantum]
+        parts += [nothing_allowed, strict_client, other_settings]
+    if b"X25519MLKEM768" in pki.openssl("list", "-kem-algorithms"):  # from OpenSSL 3.5 on
+        parts.append(post_quantum)
     with Certified(args) as g:
         run_parts([(part.__name__, lambda part=part: run(part)) for part in parts], args.only)
 

@@ -76,12 +76,6 @@ static void begin_search(struct cn_durable *d)
 	}
 }
 
-/** The entries up to here are never removed. */
-static uint64_t irrevocable(const struct cn_durable *d)
-{
-	return d->config.no_sync ? 0 : CN_MAX(d->log.safe, d->log.committed);
-}
-
 static void narrow(struct cn_durable *d, bool equal)
 {
 	struct cn_durable_catch_up *c = &d->catch_up;
@@ -90,7 +84,7 @@ static void narrow(struct cn_durable *d, bool equal)
 	if (equal || CN_MUTANT(durable_keeps_conflict)) {
 		c->lo = c->probe.index;
 	} else {
-		d->log.diverged |= c->probe.index <= irrevocable(d);
+		d->log.diverged |= c->probe.index <= cn_durable_irrevocable(d);
 		c->hi = c->probe.index;
 		c->step = CN_MIN(c->step, c->hi) * STEP_FACTOR;
 	}
@@ -127,8 +121,8 @@ static void search(struct cn_durable *d)
 
 	cn_assert(c->match == CN_MATCH_SEARCHING && c->lo < c->hi);
 	/* An earlier probe may be trimmed, and a snapshot then replace committed entries unseen. */
-	if (irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
-		index = CN_MAX(index, irrevocable(d));
+	if (cn_durable_irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
+		index = CN_MAX(index, cn_durable_irrevocable(d));
 	}
 	if (c->hi == c->lo + 1) {
 		c->match = CN_MATCH_TRUNCATING;

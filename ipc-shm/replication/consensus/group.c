@@ -268,6 +268,14 @@ struct cn_durable_peer *cn_durable_choose_donor(
 {
 	uint32_t from = donor_position(d);
 
+	/*
+	 * A log that ends before the epoch's base may only seem to be a prefix of the history,
+	 * until the next entry does not fit. Its entries and its state are then of an abandoned
+	 * branch.
+	 */
+	if (!CN_MUTANT(durable_forked_donor)) {
+		index = CN_MAX(index, d->history.base.index);
+	}
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
 

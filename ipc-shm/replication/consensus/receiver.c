@@ -105,14 +105,7 @@ static void begin(struct cn_durable *d)
 		return;
 	}
 	r->pull.min_index = CN_MAX(r->pull.min_index, d->log.snapshot.point.index);
-	/*
-	 * A shorter log than the history's may only seem to be its prefix, until the next entry
-	 * does not fit. Its replica's state is then of an abandoned branch.
-	 */
-	donor = cn_durable_choose_donor(d,
-		CN_MAX(r->pull.min_index,
-			CN_MUTANT(durable_forked_donor) ? 0 : d->history.base.index),
-		CN_DUTY_SERVE);
+	donor = cn_durable_choose_donor(d, r->pull.min_index, CN_DUTY_SERVE);
 	if (donor == NULL) {
 		return;
 	}

@@ -60,6 +60,7 @@ static struct cn_simfs *write_without_c(bool no_sync)
 
 	cn_bed_open(3);
 	a->config.no_sync = b->config.no_sync = c->config.no_sync = no_sync;
+	a->config.retention = 1u << 20;
 	start(a);
 	start(b);
 	start(c);
@@ -279,6 +280,23 @@ static void a_fork_gives_no_snapshot(void **state)
 	b->refuses_snapshots = false;
 	cn_bed_run(CN_SEC(60));
 	assert_int_equal(d->n_applied, b->n_applied);
+	/* The limit of docs/internals/durable.md: nothing is left that could show A its fork. */
+	assert_int_equal(a->n_applied, b->n_applied);
+}
+
+/** Only A has kept its log, and D would ask it first. */
+static void a_fork_gives_no_entries(void **state)
+{
+	(void)state;
+	fork_before_a_snapshot(20);
+	all_take_a_snapshot();
+	b->refuses_snapshots = c->refuses_snapshots = true;
+	start(a);
+	cn_bed_start(d);
+	d->d->catch_up.donor = a->d->host.incarnation;
+	cn_bed_run(CN_SEC(60));
+	assert_int_equal(a->d->log.first, 1);
+	assert_int_equal(d->n_applied, 0);
 }
 
 static void expect_no_record_of_a(struct cn_bed_replica *r)
@@ -332,6 +350,31 @@ static void a_short_snapshot_replaces_no_commit(void **state)
 	assert_int_equal(logged(a), index);
 }
 
+/** A's program rejects its own snapshot, and B's comes faster than an entry from its slow disk. */
+static void a_snapshot_that_overtakes_the_search_replaces_no_commit(void **state)
+{
+	struct cn_simfs *backup = write_without_c(false);
+	const uint64_t committed = logged(a);
+
+	(void)state;
+	all_take_a_snapshot();
+	b->hangs = true;
+	write_some(a, 1, 8);
+	cn_bed_stop(a);
+	write_other_branch(backup, committed, 8);
+	all_take_a_snapshot();
+	write_some(b, 10, 8);
+	cn_bed_stop(c);
+	restart(b);
+	b->disk_delay = CN_MS(100);
+	a->rejects_always = true;
+	start(a);
+	cn_bed_run(CN_SEC(20));
+	assert_int_not_equal(cn_bed_status(b).counters.snapshots_sent, 0);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_fetched, 0);
+	assert_reason(a, DIVERGED);
+}
+
 static void a_short_snapshot_rolls_a_fork_back(void **state)
 {
 	(void)state;
@@ -353,8 +396,10 @@ int main(int argc, char **argv)
 		TEST(files_that_vanish_before_they_are_loaded_are_repaired),
 		ORDERED(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_fork_gives_no_snapshot),
+		TEST(a_fork_gives_no_entries),
 		TEST(a_fork_as_long_as_the_history_publishes_nothing),
 		TEST(a_short_snapshot_replaces_no_commit),
+		TEST(a_snapshot_that_overtakes_the_search_replaces_no_commit),
 		TEST(a_short_snapshot_rolls_a_fork_back),
 	};
 

@@ -42,7 +42,7 @@ static uint64_t incumbent(const struct cn_durable *d)
 	return latest->flags & CN_RECORD_SEQUENCES ? latest->incarnation : 0;
 }
 
-/** As CORONET_REASON_NONE, but also between two epochs. */
+/** Whether it would make a good sequencer, by what it also knows between two epochs. */
 static bool could_serve(const struct cn_durable *d)
 {
 	return cn_durable_is_fit(d, CN_DUTY_SERVE) && d->apply.phase == CN_STATE_WHOLE &&

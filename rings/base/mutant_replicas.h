@@ -104,8 +104,8 @@
 	X(durable_snapshot_over_fork, "a snapshot replaces a log that is known to have diverged") \
 	X(durable_forked_donor, "a replica on an abandoned branch serves as a donor") \
 	X(durable_base_unchecked, "a log as long as the history's passes for it") \
-	X(durable_search_skips_commit, "the search for a fork steps over the last committed entry") \
-	X(durable_install_unguarded, "a snapshot that contradicts committed entries replaces them") \
+	X(durable_search_skips_commit, "the search for a fork steps over the last commit") \
+	X(durable_snapshot_before_search, "a snapshot overtakes the search for a fork") \
 	X(durable_install_keeps_fork, "a snapshot empties a forked log, but not its state") \
 	X(durable_undated_epoch, "the first epoch after an outage keeps the log's old time") \
 	X(durable_commit_unstored, "a restart forgets which entries are committed") \

@@ -288,7 +288,7 @@ MUTANTS = {
     "durable_forked_donor": "a_fork_gives_no_snapshot",
     "durable_base_unchecked": "a_fork_as_long_as_the_history_publishes_nothing",
     "durable_search_skips_commit": "a_short_snapshot_replaces_no_commit",
-    "durable_install_unguarded": "a_snapshot_that_overtakes_the_search_replaces_no_commit",
+    "durable_snapshot_before_search": "no_snapshot_overtakes_the_search",
     "durable_install_keeps_fork": "a_short_snapshot_rolls_a_fork_back",
     "durable_undated_epoch": "the_last_copy_is_kept",
     "durable_commit_unstored": "the_last_copy_is_kept",

@@ -76,6 +76,12 @@ static void begin_search(struct cn_durable *d)
 	}
 }
 
+/** The entries up to here are never removed. */
+static uint64_t irrevocable(const struct cn_durable *d)
+{
+	return d->config.no_sync ? 0 : CN_MAX(d->log.safe, d->log.committed);
+}
+
 static void narrow(struct cn_durable *d, bool equal)
 {
 	struct cn_durable_catch_up *c = &d->catch_up;
@@ -84,7 +90,7 @@ static void narrow(struct cn_durable *d, bool equal)
 	if (equal || CN_MUTANT(durable_keeps_conflict)) {
 		c->lo = c->probe.index;
 	} else {
-		d->log.diverged |= c->probe.index <= cn_durable_irrevocable(d);
+		d->log.diverged |= c->probe.index <= irrevocable(d);
 		c->hi = c->probe.index;
 		c->step = CN_MIN(c->step, c->hi) * STEP_FACTOR;
 	}
@@ -121,8 +127,8 @@ static void search(struct cn_durable *d)
 
 	cn_assert(c->match == CN_MATCH_SEARCHING && c->lo < c->hi);
 	/* An earlier probe may be trimmed, and a snapshot then replace committed entries unseen. */
-	if (cn_durable_irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
-		index = CN_MAX(index, cn_durable_irrevocable(d));
+	if (irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
+		index = CN_MAX(index, irrevocable(d));
 	}
 	if (c->hi == c->lo + 1) {
 		c->match = CN_MATCH_TRUNCATING;
@@ -146,6 +152,21 @@ static const struct cn_log_point *fetch_point(const struct cn_durable *d)
 		return &c->probe;
 	}
 	return cn_durable_queue_empty(&c->fetched) ? &d->log.last : &c->fetched_last;
+}
+
+/** @return whether a donor has trimmed the entry that is to be fetched next */
+static bool awaits_snapshot(const struct cn_durable *d)
+{
+	return d->receiver.wanted && d->receiver.pull.min_index > fetch_point(d)->index;
+}
+
+bool cn_durable_is_compared(const struct cn_durable *d)
+{
+	const struct cn_durable_catch_up *c = &d->catch_up;
+
+	return awaits_snapshot(d) ||
+	       (c->match == CN_MATCH_EQUAL && (d->log.last.index >= d->history.base.index ||
+						      !cn_durable_queue_empty(&c->fetched)));
 }
 
 static void take(struct cn_durable *d, const struct cn_durable_msg *m)
@@ -275,7 +296,7 @@ void cn_durable_catch_up_tick(struct cn_durable *d)
 	if (c->match == CN_MATCH_TRUNCATING && d->log.last.index == c->lo) {
 		c->match = CN_MATCH_EQUAL;
 	}
-	if (d->receiver.wanted && d->receiver.pull.min_index > fetch_point(d)->index) {
+	if (awaits_snapshot(d)) {
 		return;
 	}
 	if (c->match == CN_MATCH_PROBING || (c->match == CN_MATCH_EQUAL && lacks_entries(d) &&

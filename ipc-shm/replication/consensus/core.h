@@ -117,12 +117,6 @@ static inline bool cn_durable_follows(const struct cn_durable *d)
 	       d->catch_up.match == CN_MATCH_EQUAL;
 }
 
-/** The log's entries up to this index are never removed. */
-static inline uint64_t cn_durable_irrevocable(const struct cn_durable *d)
-{
-	return d->config.no_sync ? 0 : CN_MAX(d->log.safe, d->log.committed);
-}
-
 /** The state has the epoch's first entry, and so all that earlier epochs have left. */
 static inline bool cn_durable_current(const struct cn_durable *d)
 {

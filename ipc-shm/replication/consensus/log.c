@@ -254,8 +254,7 @@ static void truncated(struct cn_durable *d, const struct cn_store_request *r)
 	d->counters.truncations++;
 }
 
-/** Takes back what rests on the entries behind `index`. @return false if the replica has diverged
- */
+/** Takes back what rests on the entries behind `index`. @return false if it has diverged */
 static bool revoke_behind(struct cn_durable *d, uint64_t index)
 {
 	/* The state need not come from a damaged log's entries, so this shows no loss. */
@@ -271,8 +270,7 @@ static void installed(struct cn_durable *d, const struct cn_store_request *r)
 	struct cn_durable_log *log = &d->log;
 
 	if (r->result == CN_STORE_OK) {
-		/* The log had another entry at the snapshot's point, so the store has emptied it.
-		 */
+		/* The log had another entry at the snapshot's point, so it is emptied. */
 		if (r->last.index <= log->last.index &&
 			!cn_durable_same_point(&r->last, &log->last) &&
 			!CN_MUTANT(durable_install_keeps_fork)) {
@@ -289,24 +287,6 @@ static void installed(struct cn_durable *d, const struct cn_store_request *r)
 		}
 	}
 	cn_durable_file_committed(d, r->result == CN_STORE_OK);
-}
-
-/** A transfer can overtake the search for a fork, or outlive the epoch of its branch. */
-static void install(struct cn_durable *d)
-{
-	struct cn_durable_log *log = &d->log;
-
-	if (CN_MUTANT(durable_install_unguarded)) {
-		log->io.request.index = 0;
-	} else if (log->diverged) {
-		log->io.request.index = UINT64_MAX;
-	} else {
-		log->io.request.index = d->catch_up.match == CN_MATCH_EQUAL
-						? log->last.index
-						: cn_durable_irrevocable(d);
-	}
-	log->appends_first = true;
-	cn_durable_submit(d, &log->io, CN_STORE_SNAPSHOT_COMMIT, installed);
 }
 
 static void trimmed(struct cn_durable *d, const struct cn_store_request *r)
@@ -475,7 +455,8 @@ static void change(struct cn_durable *d)
 	} else if (log->phase == CN_LOG_DIVERGED) {
 		cn_durable_fail(d, CORONET_REASON_DIVERGED, "the group has lost committed entries");
 	} else if (d->snapshot.file == CN_FILE_WHOLE) {
-		install(d);
+		log->appends_first = true;
+		cn_durable_submit(d, &log->io, CN_STORE_SNAPSHOT_COMMIT, installed);
 	} else if (d->catch_up.match == CN_MATCH_TRUNCATING && cn_durable_in_epoch(d) &&
 		   d->election.vote >= CN_VOTE_STORED && log->last.index > d->catch_up.lo) {
 		truncate_log(d, d->catch_up.lo);

@@ -118,6 +118,8 @@ void cn_durable_log_tick(struct cn_durable *d);
 void cn_durable_rematch(struct cn_durable *d);
 /** The history's next entry does not follow a log that seemed to be its prefix. @role owner */
 void cn_durable_mismatch(struct cn_durable *d);
+/** @return whether the log fits the history, or no entry is left to show it. @role owner */
+bool cn_durable_is_compared(const struct cn_durable *d);
 /** Counts bytes from a donor against `catch_up_rate`. @role owner */
 void cn_durable_pace_catch_up(struct cn_durable *d, size_t len);
 /** Takes what a donor has read. @role owner */

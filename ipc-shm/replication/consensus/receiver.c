@@ -104,6 +104,10 @@ static void begin(struct cn_durable *d)
 		cn_durable_diverged(d);
 		return;
 	}
+	/* A replica that only lacks its state may yet find that its log has diverged. */
+	if (!cn_durable_is_compared(d) && !CN_MUTANT(durable_snapshot_before_search)) {
+		return;
+	}
 	r->pull.min_index = CN_MAX(r->pull.min_index, d->log.snapshot.point.index);
 	donor = cn_durable_choose_donor(d, r->pull.min_index, CN_DUTY_SERVE);
 	if (donor == NULL) {

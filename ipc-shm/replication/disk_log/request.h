@@ -127,8 +127,7 @@ enum cn_store_op {
 	/**
 	 * Puts the snapshot in the place of the previous one, which is not later. The log stays if
 	 * it has the snapshot's last entry, and is otherwise emptied to go on from there; so submit
-	 * the append of that entry first. A snapshot up to `index` is refused rather than empty the
-	 * log. Sets `last`, and `len` to the file's length.
+	 * the append of that entry first. Sets `last`, and `len` to the file's length.
 	 */
 	CN_STORE_SNAPSHOT_COMMIT,
 	/** Gives up an unfinished snapshot, if there is one. */

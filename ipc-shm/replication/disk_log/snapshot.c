@@ -184,13 +184,12 @@ static enum cn_io install(struct cn_store *store, bool keep_log)
 	return io;
 }
 
-enum cn_io cn_snapshot_commit(struct cn_store *store, uint64_t settled)
+enum cn_io cn_snapshot_commit(struct cn_store *store)
 {
 	const struct cn_log_point *point = &store->next_snapshot.point;
 	const int file = store->next_snapshot_file.file;
 	struct cn_log_point logged = {.index = UINT64_MAX};
 	enum cn_io io = CN_IO_OK;
-	bool keep_log;
 	int rc;
 
 	if (file < 0 || point->index < store->snapshot.point.index) {
@@ -204,17 +203,11 @@ enum cn_io cn_snapshot_commit(struct cn_store *store, uint64_t settled)
 	if (io != CN_IO_OK) {
 		return io;
 	}
-	keep_log = logged.index == point->index && logged.chain == point->chain;
-	if (!keep_log && point->index != 0 && point->index <= settled) {
-		cn_snapshot_abort(store);
-		return cn_store_say(store, CN_IO_REFUSED, NULL,
-			"a snapshot is of another history than the log");
-	}
 	rc = write_chunk(store, "", 0);
 	rc = rc < 0 || CN_MUTANT(snapshot_unsynced) ? rc : store->fs->sync(store->fs, file);
 	rc = rc < 0 ? rc : store->fs->sync_names(store->fs);
 	if (rc < 0) {
 		return give_up(store, rc);
 	}
-	return install(store, keep_log);
+	return install(store, logged.index == point->index && logged.chain == point->chain);
 }

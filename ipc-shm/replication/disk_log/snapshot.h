@@ -16,8 +16,8 @@ enum cn_io cn_snapshot_load(struct cn_store *store);
 enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_snapshot_info *info);
 /** CN_STORE_SNAPSHOT_WRITE. @return how it ended @role owner */
 enum cn_io cn_snapshot_write(struct cn_store *store, const void *data, size_t len);
-/** CN_STORE_SNAPSHOT_COMMIT, with its `index` in `settled`. @return how it ended @role owner */
-enum cn_io cn_snapshot_commit(struct cn_store *store, uint64_t settled);
+/** CN_STORE_SNAPSHOT_COMMIT. @return how it ended @role owner */
+enum cn_io cn_snapshot_commit(struct cn_store *store);
 /** CN_STORE_SNAPSHOT_ABORT. @role owner */
 void cn_snapshot_abort(struct cn_store *store);
 /** CN_STORE_SNAPSHOT_READ. @return how it ended @role owner */

@@ -194,7 +194,7 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 		return cn_snapshot_write(store, request->data, request->len);
 	case CN_STORE_SNAPSHOT_COMMIT:
 		request->len = (size_t)store->next_snapshot_len + sizeof(struct cn_chunk_header);
-		return cn_snapshot_commit(store, request->index);
+		return cn_snapshot_commit(store);
 	case CN_STORE_SNAPSHOT_ABORT:
 		cn_snapshot_abort(store);
 		return CN_IO_OK;

@@ -350,8 +350,9 @@ static void a_short_snapshot_replaces_no_commit(void **state)
 	assert_int_equal(logged(a), index);
 }
 
-/** A's program rejects its own snapshot, and B's comes faster than an entry from its slow disk. */
-static void a_snapshot_that_overtakes_the_search_replaces_no_commit(void **state)
+/** A's program rejects its own snapshot, and a peer's would come faster than an entry from a disk.
+ */
+static void no_snapshot_overtakes_the_search(void **state)
 {
 	struct cn_simfs *backup = write_without_c(false);
 	const uint64_t committed = logged(a);
@@ -361,16 +362,11 @@ static void a_snapshot_that_overtakes_the_search_replaces_no_commit(void **state
 	b->hangs = true;
 	write_some(a, 1, 8);
 	cn_bed_stop(a);
-	write_other_branch(backup, committed, 8);
-	all_take_a_snapshot();
-	write_some(b, 10, 8);
-	cn_bed_stop(c);
-	restart(b);
-	b->disk_delay = CN_MS(100);
+	write_other_branch(backup, committed + 10, 8);
+	b->disk_delay = c->disk_delay = CN_MS(100);
 	a->rejects_always = true;
 	start(a);
 	cn_bed_run(CN_SEC(20));
-	assert_int_not_equal(cn_bed_status(b).counters.snapshots_sent, 0);
 	assert_int_equal(cn_bed_status(a).counters.snapshots_fetched, 0);
 	assert_reason(a, DIVERGED);
 }
@@ -399,7 +395,7 @@ int main(int argc, char **argv)
 		TEST(a_fork_gives_no_entries),
 		TEST(a_fork_as_long_as_the_history_publishes_nothing),
 		TEST(a_short_snapshot_replaces_no_commit),
-		TEST(a_snapshot_that_overtakes_the_search_replaces_no_commit),
+		TEST(no_snapshot_overtakes_the_search),
 		TEST(a_short_snapshot_rolls_a_fork_back),
 	};
 

@@ -76,6 +76,7 @@
 	X(load_refusal_attracts, "a replica that refuses clients looks idle to a balancer") \
 	X(service_stuck_serves, "a replica that is cut off without knowing keeps its clients") \
 	X(service_orphans_stay, "only its owner ends a session") \
+	X(service_restore_resets_silence, "a snapshot gives a dead client a new timeout") \
 	X(service_outage_counts, "the group's outage counts as the client's silence")
 /* clang-format on */
 

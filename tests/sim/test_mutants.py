@@ -447,6 +447,7 @@ MUTANTS = {
     "load_refusal_attracts": "balancer_passes_a_cut_off_replica_over",
     "service_stuck_serves": "idle_client_leaves_a_hung_daemon",
     "service_orphans_stay": "orphan_expires",
+    "service_restore_resets_silence": "restores_prolong_no_session",
     "service_outage_counts": "outage_expires_nothing",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",

@@ -16,6 +16,39 @@
 /** A sweep ends so many allowances of sessions, which takes apply() about a third of it. */
 #define END_ALLOWANCES 4u
 
+struct saved_silence {
+	uint64_t session, attachment;
+	cn_ns silence;
+};
+
+/** Only the owner's counts stay true: the entries that a snapshot skips may be others' evidence. */
+void cn_server_save_silences(struct cn_server *s)
+{
+	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
+		const struct cn_service_session *session = cn_sessions_at(s->sessions, i);
+		const struct saved_silence saved = {
+			session->state.id, session->state.attachment, session->local.silence};
+
+		if (session->state.owner == s->standing.incarnation && saved.silence != 0) {
+			cn_buffer_add(&s->silences, &saved, sizeof saved);
+		}
+	}
+}
+
+/** A client that has been heard since has attached again. */
+static void resume_silences(struct cn_server *s)
+{
+	for (size_t at = 0; at < s->silences.len; at += sizeof(struct saved_silence)) {
+		const struct saved_silence *saved = (const void *)(s->silences.data + at);
+		struct cn_service_session *session = cn_sessions_find(s->sessions, saved->session);
+
+		if (session != NULL && session->state.attachment == saved->attachment) {
+			session->local.silence = saved->silence;
+		}
+	}
+	cn_buffer_free(&s->silences);
+}
+
 /** @return whether the replica, which serves, counts this sweep as the client's silence */
 static bool counts(struct cn_server *s, struct cn_service_session *session, cn_ns step)
 {
@@ -96,6 +129,9 @@ void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed)
 	s->n_crowd_sweeps =
 		is_crowded ? CN_SERVER_CROWD_SWEEPS : s->n_crowd_sweeps - (s->n_crowd_sweeps != 0);
 	s->n_returned = s->n_orphans = 0;
+	if (s->standing.serves && !CN_MUTANT(service_restore_resets_silence)) {
+		resume_silences(s);
+	}
 	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
 		n_ends += sweep_session(s, cn_sessions_at(s->sessions, i), elapsed,
 			n_ends < END_ALLOWANCES * s->standing.allowance);

@@ -186,6 +186,7 @@ static void discarded(void *env)
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->all, all) {
 		cn_server_goodbye(c, CN_GOODBYE_NOT_READY);
 	}
+	cn_server_save_silences(s);
 	s->n_timers_open = 0;
 	cn_durable_queue_clear(&s->recent);
 }
@@ -222,6 +223,7 @@ void cn_server_fini(struct cn_server *s)
 	}
 	cn_assert(s->n_connections == 0 && s->n_clients == 0 && s->n_followers == 0);
 	cn_assert(s->n_requesting == 0 && s->n_querying == 0 && s->queued_len == 0);
+	cn_buffer_free(&s->silences);
 	cn_durable_observe(s->replica, &(struct cn_durable_observer){0});
 }
 

@@ -142,9 +142,10 @@ struct cn_server {
 	uint32_t n_outage_sweeps;            /**< since the replica last served */
 	uint64_t swept_index;                /**< that was applied at the last sweep */
 	cn_ns swept_at;
-	uint32_t n_returned;     /**< sessions of the group that have failed over since then */
-	uint32_t n_orphans;      /**< and those whose owner did not serve then */
-	uint32_t n_crowd_sweeps; /**< for which more failovers are expected */
+	uint32_t n_returned;       /**< sessions of the group that have failed over since then */
+	uint32_t n_orphans;        /**< and those whose owner did not serve then */
+	uint32_t n_crowd_sweeps;   /**< for which more failovers are expected */
+	struct cn_buffer silences; /**< of the own sessions, while a snapshot replaces them */
 
 	bool has_handshakes;    /**< the host has said so, and not found otherwise since */
 	cn_ns handshakes_since; /**< they have waited */

@@ -135,6 +135,8 @@ bool cn_server_end_session(struct cn_server *s, struct cn_service_session *sessi
 /** Counts the sessions' silence, and ends those that have expired or lost their right. @role owner
  */
 void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed);
+/** The sessions are about to be discarded; their counts go on after the restore. @role owner */
+void cn_server_save_silences(struct cn_server *s);
 
 /* feed.c */
 

@@ -111,6 +111,37 @@ static void slow_follower_leaves_a_hung_replica(void **state)
 	assert_int_equal(x->n_writes, 160);
 }
 
+/* An owner that falls behind. */
+
+/** A is away for so many writes that it needs a snapshot. */
+static void restore_a(void)
+{
+	const uint32_t n_restores = a->n_restores;
+
+	cn_bed_cut_off(a, true);
+	cn_bed_serve(MOMENT);
+	write_some(b, 100, 4000);
+	cn_bed_cut_off(a, false);
+	cn_bed_serve(MOMENT);
+	assert_int_equal(a->n_restores, n_restores + 1);
+}
+
+static void restores_prolong_no_session(void **state)
+{
+	(void)state;
+	begin_service();
+	connect_to(y, a, CONFIG(.session_timeout_ms = 6000));
+	y->polls = false;
+	for (uint32_t i = 0; i < 2; i++) {
+		cn_bed_serve(CN_MS(2500));
+		restore_a();
+	}
+	assert_int_equal(APPLIED(b, SESSION_END), 0);
+	cn_bed_serve(CN_SEC(2));
+	assert_int_equal(APPLIED(b, SESSION_END), 1);
+	assert_works(x);
+}
+
 /* Slow queries. */
 
 static void slow_query_is_answered(void **state)
@@ -275,6 +306,7 @@ int main(int argc, char **argv)
 		PLAY(handshake_does_not_wait_for_dones),
 		PLAY(backlog_comes_before_the_final_error),
 		DIRECT_PLAY(slow_follower_leaves_a_hung_replica),
+		PLAY(restores_prolong_no_session),
 		PLAY(slow_query_is_answered),
 		PLAY(endless_query_fails_alone),
 		PLAY(one_failover_keeps_queries_pipelined),

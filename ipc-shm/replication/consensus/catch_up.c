@@ -163,10 +163,13 @@ static bool awaits_snapshot(const struct cn_durable *d)
 bool cn_durable_is_compared(const struct cn_durable *d)
 {
 	const struct cn_durable_catch_up *c = &d->catch_up;
+	const uint64_t last = d->log.last.index;
+	/* An entry is checked against the log when it is fetched, and before each append. */
+	const bool next_fits = !cn_durable_queue_empty(&c->fetched) ||
+			       (d->log.full && cn_durable_queue_has(&d->history.cache, last + 1));
 
 	return awaits_snapshot(d) ||
-	       (c->match == CN_MATCH_EQUAL && (d->log.last.index >= d->history.base.index ||
-						      !cn_durable_queue_empty(&c->fetched)));
+	       (c->match == CN_MATCH_EQUAL && (last >= d->history.base.index || next_fits));
 }
 
 static void take(struct cn_durable *d, const struct cn_durable_msg *m)

@@ -18,6 +18,7 @@
 
 struct saved_silence {
 	uint64_t session, attachment;
+	uint64_t client; /**< after a rollback, another one may have got those indexes */
 	cn_ns silence;
 };
 
@@ -26,8 +27,8 @@ void cn_server_save_silences(struct cn_server *s)
 {
 	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
 		const struct cn_service_session *session = cn_sessions_at(s->sessions, i);
-		const struct saved_silence saved = {
-			session->state.id, session->state.attachment, session->local.silence};
+		const struct saved_silence saved = {session->state.id, session->state.attachment,
+			session->state.attach.client, session->local.silence};
 
 		if (session->state.owner == s->standing.incarnation && saved.silence != 0) {
 			cn_buffer_add(&s->silences, &saved, sizeof saved);
@@ -42,7 +43,8 @@ static void resume_silences(struct cn_server *s)
 		const struct saved_silence *saved = (const void *)(s->silences.data + at);
 		struct cn_service_session *session = cn_sessions_find(s->sessions, saved->session);
 
-		if (session != NULL && session->state.attachment == saved->attachment) {
+		if (session != NULL && session->state.attachment == saved->attachment &&
+			session->state.attach.client == saved->client) {
 			session->local.silence = saved->silence;
 		}
 	}

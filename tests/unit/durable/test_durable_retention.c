@@ -170,6 +170,25 @@ static void spare_segments_give_way_to_a_snapshot(void **state)
 	assert_int_equal(a->n_snapshots, n_snapshots + 2);
 }
 
+/** C has no state, and room for a snapshot, but not for the next entry. An election follows. */
+static void a_full_log_keeps_no_snapshot_away(void **state)
+{
+	(void)state;
+	begin(3);
+	write_some(a, 30, 4000);
+	a->refuses_snapshots = b->refuses_snapshots = c->rejects_always = true;
+	cn_bed_stop(c);
+	start(c);
+	cn_simfs_set_capacity(c->fs, cn_simfs_used(c->fs) + 20000);
+	write_some(a, 1, 70000);
+	assert_reason(c, DISK_FULL);
+	cn_bed_stop(b);
+	start(b);
+	a->refuses_snapshots = b->refuses_snapshots = false;
+	cn_bed_run(CN_SEC(60));
+	assert_int_not_equal(cn_bed_status(c).counters.snapshots_fetched, 0);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -183,6 +202,7 @@ int main(int argc, char **argv)
 		TEST(the_log_for_a_peer_leaves_room),
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(spare_segments_give_way_to_a_snapshot),
+		TEST(a_full_log_keeps_no_snapshot_away),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

@@ -89,6 +89,14 @@ static enum standing standing(void)
 									       : TOO_MANY_MARKED;
 }
 
+static bool has_yet_to_apply_last_write(const struct cn_durable *d)
+{
+	const uint64_t index =
+		run.history.n != 0 ? run.history.at[run.history.n - 1].after.index : 0;
+
+	return d->apply.point.index < index && index <= d->log.last.index;
+}
+
 /** @return a live replica that is behind, marked or has not written since the faults; or NULL */
 static const struct slot *straggler(void)
 {
@@ -119,6 +127,10 @@ static const struct slot *straggler(void)
 		}
 	}
 	if (has_voter && first->state.count != run.n_before + run.history.n) {
+		/* A replica that hangs may have seen a commit that the others have yet to learn. */
+		if (has_yet_to_apply_last_write(first->d)) {
+			return first;
+		}
 		VIOLATE("D1", "the replicas end with %lu of %u writes", first->state.count,
 			run.history.n);
 	}

@@ -23,8 +23,8 @@ struct consent {
 static struct {
 	bool has_versions, wants_identities;
 	struct cn_version_range programs[SLOTS_MAX]; /**< for the next start */
-	bool is_raised;                              /**< some election has decided on version 2 */
-	const struct slot *odd;                      /**< its program has other rules */
+	bool is_raised;         /**< an election or a creation has chosen version 2 */
+	const struct slot *odd; /**< its program has other rules */
 	bool had_odd;
 	uint64_t odd_until;   /**< the last index at which those rules set another timer */
 	uint64_t n_incidents; /**< with the start of that program */
@@ -115,6 +115,9 @@ void upgrade_watch(const struct slot *s)
 {
 	const uint32_t verdict = s->d->spans.verdict.verdict;
 
+	/* A group that the operator creates anew begins at its founder's highest version. */
+	plan.is_raised |= s->d->log.phase == CN_LOG_CREATING && s->d->log.last.index == 0 &&
+			  s->d->config.max_version == 2;
 	if (plan.had_odd ? verdict == CN_REPLIES_DIFFER && plan.odd != NULL && s != plan.odd
 			 : verdict >= CN_REPLIES_UNDECIDED) {
 		VIOLATE("V11", "replica %u has the verdict %u without a cause", s->node->id,

@@ -247,7 +247,7 @@ static void write_other_branch(struct cn_simfs *backup, uint64_t index, size_t l
 	restart_daemons();
 	start(b);
 	for (uint32_t i = 0; i < 5; i++) {
-		restart(c);
+		restart(c); /* each calls an election */
 	}
 	write_some(b, (uint32_t)(index - logged(b)), len);
 	assert_int_equal(logged(c), index);
@@ -350,8 +350,7 @@ static void a_short_snapshot_replaces_no_commit(void **state)
 	assert_int_equal(logged(a), index);
 }
 
-/** A's program rejects its own snapshot, and a peer's would come faster than an entry from a disk.
- */
+/** A's program rejects its own snapshot, and a peer's would come before the probe's answer. */
 static void no_snapshot_overtakes_the_search(void **state)
 {
 	struct cn_simfs *backup = write_without_c(false);

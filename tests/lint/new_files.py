@@ -32,7 +32,7 @@ SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "she
 FIXTURES = "tests/lint/bad/"
 # Most of clang-tidy's time goes to the few functions that exhaust the static analyzer's limit of
 # 225,000 steps.
-SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"]
+SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
 
 
 def tree_files(root):
@@ -154,7 +154,7 @@ def options():
     parser.add_argument("--build", help="a configured build directory (default: out/gcc)")
     parser.add_argument("--linter", action="append", choices=LINTERS, help="run only this one")
     parser.add_argument("--short", action="store_true",
-                        help="limit the static analyzer to 20,000 steps for each function")
+                        help="limit the static analyzer to 5,000 steps for each function")
     parser.add_argument("--record-moves", action="store_true",
                         help="add the renames that git detects to exempt.txt, and exit")
     args = parser.parse_args()

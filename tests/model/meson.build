@@ -14,13 +14,13 @@ models = {
 }
 
 foreach name, deps : models
-  test(name, executable(name, name + '.c', dependencies: [dep_unit] + deps), suite: 'model',
+  test(name, executable(name, name + '.c', dependencies: [dep_cases] + deps), suite: 'model',
     env: {'CN_TEST_PCAP': test_pcap_dir})
 endforeach
 
 # Files whose fate under Corosync is recorded; and the records against an installed one.
 model_conf_exe = executable('model_conf', 'model_conf.c',
-  dependencies: [dep_unit, dep_config, dep_fake_host])
+  dependencies: [dep_cases, dep_config, dep_fake_host])
 test('model_conf', model_conf_exe, suite: 'model')
 test('conf_corosync', model_conf_exe, args: '--corosync', suite: 'interop')
 subdir('membership')
@@ -30,10 +30,10 @@ test('model_cpg', executable('model_cpg', 'model_cpg.c', 'cpg_twin.c',
 # The DPDK transport under load and under fire; its headers need DPDK's flags.
 if dep_dpdk.found()
   test('stress_dpdk', executable('stress_dpdk', 'stress_dpdk.c', '../unit/dpdk/segment.c',
-    dependencies: [dep_unit, dep_transport, dep_dpdk, dep_pcap, dep_wire_walk]), suite: 'model',
+    dependencies: [dep_cases, dep_transport, dep_dpdk, dep_pcap, dep_wire_walk]), suite: 'model',
     env: {'CN_TEST_PCAP': test_pcap_dir}, timeout: 1200)
   test('stress_dpdk_ring', executable('stress_dpdk_ring', 'stress_dpdk_ring.c',
-      '../unit/dpdk/segment.c', dependencies: [dep_unit, dep_totem, dep_transport, dep_dpdk]),
+      '../unit/dpdk/segment.c', dependencies: [dep_cases, dep_totem, dep_transport, dep_dpdk]),
     suite: 'model', timeout: 3600)
 endif
 
@@ -47,5 +47,5 @@ test('model_keys', executable('model_keys', 'model_keys.c', dependencies: dep_ke
 
 # The tables of quorum. With --play it is the player of tests/interop/test_quorum_tables.py.
 test('model_votes', executable('model_votes', 'model_votes.c', 'votes_cluster.c',
-  dependencies: [dep_unit, dep_cmap, dep_vq_engine]), suite: 'model',
+  dependencies: [dep_cases, dep_cmap, dep_vq_engine]), suite: 'model',
   env: {'CN_TEST_QUORUM': meson.project_source_root() / 'tests/data/quorum/recorded.txt'})

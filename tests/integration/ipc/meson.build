@@ -6,9 +6,9 @@ dep_ipc_world = declare_dependency(link_with: ipc_world_lib,
   dependencies: [dep_ipc_server, dep_threads])
 ipc_member_lib = static_library('ipc_member', 'member.c',
   include_directories: root_inc,
-  dependencies: [dep_unit, dep_libcpg])
+  dependencies: [dep_cases, dep_libcpg])
 dep_ipc_member = declare_dependency(link_with: ipc_member_lib,
-  dependencies: [dep_unit, dep_libcpg])
+  dependencies: [dep_cases, dep_libcpg])
 
 foreach name : ['dispatch_rules', 'hostile_client', 'libcpg', 'slow_client']
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
@@ -31,7 +31,7 @@ if debian[0].found() and debian[1].found()
   processes_depends += client_debian
 endif
 test('ipc_processes', executable('test_processes', 'test_processes.c',
-  dependencies: [dep_unit, dep_ipc_world, dep_libcpg]),
+  dependencies: [dep_cases, dep_ipc_world, dep_libcpg]),
   env: processes_env, depends: processes_depends, suite: 'integration', timeout: 120)
 
 # A client killed at any instruction. With AddressSanitizer a call takes five times the
@@ -40,7 +40,7 @@ if get_option('b_sanitize') != 'thread'
   killstep_victim = executable('killstep_victim', 'killstep_victim.c',
     include_directories: root_inc, dependencies: dep_libcpg)
   test('ipc_killstep', executable('test_killstep', 'test_killstep.c',
-    dependencies: [dep_unit, dep_ipc_world, dep_libcpg]),
+    dependencies: [dep_cases, dep_ipc_world, dep_libcpg]),
     env: {'CN_KILLSTEP_VICTIM': killstep_victim.full_path()}, depends: killstep_victim,
     args: get_option('b_sanitize') == 'none' ? [] : ['10'],
     suite: 'integration', timeout: 600)

@@ -1,10 +1,10 @@
 keys_bed_lib = static_library('keys_bed', 'bed.c', include_directories: root_inc,
-  dependencies: [dep_unit, dep_cmap, dep_keys_engine])
+  dependencies: [dep_cases, dep_cmap, dep_keys_engine])
 dep_keys_bed = declare_dependency(link_with: keys_bed_lib,
-  dependencies: [dep_unit, dep_cmap, dep_keys_engine])
+  dependencies: [dep_cases, dep_cmap, dep_keys_engine])
 foreach name : ['keys_table', 'keys_wire', 'keys_disk', 'keys_log', 'keys_engine', 'keys_durable']
-  test(name, executable('test_' + name, 'test_' + name + '.c', dependencies: dep_keys_bed),
-    suite: 'unit')
+  test(name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [dep_unit, dep_keys_bed]), suite: 'unit')
 endforeach
-test('keys_store', executable('test_keys_store', 'test_keys_store.c', dependencies: dep_keys_bed,
-  link_args: '-Wl,--wrap=fstatvfs64'), suite: 'unit')
+test('keys_store', executable('test_keys_store', 'test_keys_store.c',
+  dependencies: [dep_unit, dep_keys_bed], link_args: '-Wl,--wrap=fstatvfs64'), suite: 'unit')

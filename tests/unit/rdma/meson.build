@@ -1,13 +1,13 @@
 # The RDMA transport, over a fabric that lives in the process.
 if dep_verbs.found()
   rdma_bed = files('bed.c', 'fabric.c', 'fabric_cm.c', 'fabric_wire.c', 'families.c')
-  rdma_bed_deps = [dep_threads, dep_unit, dep_transport, dep_verbs]
+  rdma_bed_deps = [dep_threads, dep_cases, dep_transport, dep_verbs]
   dep_rdma_bed = declare_dependency(dependencies: rdma_bed_deps,
     link_with: static_library('rdma_bed', rdma_bed, dependencies: rdma_bed_deps))
   foreach name : ['rdma', 'rdma_block', 'rdma_bulk', 'rdma_cards', 'rdma_cm', 'rdma_parts',
     'rdma_port', 'rdma_seal']
-    test(name, executable('test_' + name, 'test_' + name + '.c', dependencies: dep_rdma_bed),
-      suite: 'unit')
+    test(name, executable('test_' + name, 'test_' + name + '.c',
+      dependencies: [dep_unit, dep_rdma_bed]), suite: 'unit')
   endforeach
   test('rdma_ring', executable('test_rdma_ring', 'test_rdma_ring.c', 'ring_bed.c',
     dependencies: [dep_rdma_bed, dep_effects, dep_membership, dep_core]), suite: 'unit')

@@ -2,10 +2,16 @@ support_lib = static_library('support', 'assert_fail.c',
   include_directories: root_inc,
   dependencies: dep_cmocka)
 
-dep_unit = declare_dependency(
+dep_cases = declare_dependency(
   link_with: support_lib,
   include_directories: root_inc,
   dependencies: dep_cmocka)
+
+# Optimizing the unit tests' own code takes longer than running it, so a build for checks leaves it
+# unoptimized. The product keeps the build's level, and so do the models, the fuzz targets and their
+# fixtures, which link dep_cases: they run long, or must show what a compiler reorders.
+dep_unit = declare_dependency(dependencies: dep_cases,
+  compile_args: get_option('dassert') == 'on' ? ['-O0'] : [])
 
 # Captured packets, and messages taken through all codecs; fuzz targets use the latter without
 # cmocka.

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Durable replicas go from a release's daemon and libraries to today's and lose nothing: node by
 node under load, and all at once from the directories that the release left when it was killed.
+They also go back to the newest release.
 
 Sessions and format 2 must begin only when no voter is of 0.3.0.
 """
@@ -45,13 +46,13 @@ class Upgraded(Ledgers):
             self.whole()
             self.wait_mode(mode)
 
-    def fill(self):
-        """Waits until each directory has a snapshot, and a log behind it."""
-        self.start()
+    def fill(self, tree):
+        """Runs a tree until each directory has a snapshot, and a log behind it."""
+        self.start_as(tree, *self.nodes)
         self.whole()
         vsrun.wait_for(lambda: all(any(os.path.basename(path).startswith("snapshot-")
                                        for path in self.files(node)) for node in self.nodes),
-                       3 * release.PATIENCE, "the release takes no snapshot")
+                       3 * release.PATIENCE, f"{tree.name} takes no snapshot")
         self.working()
 
     def crash(self, *nodes):
@@ -83,7 +84,7 @@ class Upgraded(Ledgers):
 def node_by_node(args, **options):
     """While the second node is away, each write needs a disk of either version."""
     with Upgraded(args, **options) as group:
-        group.fill()
+        group.fill(args.old)
         for node in group.nodes:
             group.crash(node)
             group.working(*group.running)
@@ -102,14 +103,15 @@ def node_by_node(args, **options):
         return group.verdict()
 
 
-def all_at_once(args, **options):
+def all_at_once(args, back=False, **options):
     """Two directories are a majority only if both open whole: a damaged one has no vote."""
+    writer, reader = (args.new, args.old) if back else (args.old, args.new)
     with Upgraded(args, **options) as group:
-        group.fill()
+        group.fill(writer)
         group.crash(*group.nodes)
-        group.start_as(args.new, 1, 2)
+        group.start_as(reader, 1, 2)
         group.working(1, 2)
-        group.start_as(args.new, 3)
+        group.start_as(reader, 3)
         group.whole()
         return group.verdict()
 
@@ -249,7 +251,9 @@ def main():
                        for part in (node_by_node, all_at_once)
                        if part is node_by_node or version == release.NEWEST or args.full]
                 + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))] * args.full
-                + [("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
+                + [(f"{release.NEWEST}: back",
+                    lambda a: all_at_once(release.beside(a, release.NEWEST), back=True)),
+                   ("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
                    ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))]
                 + [(f"{version}: record", lambda a, v=version: record(release.beside(a, v)))
                    for version in release.since("0.3.0") if args.full])

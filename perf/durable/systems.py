@@ -19,6 +19,8 @@ CLIENT = 4  # a host without a daemon
 ETCD_LEADS = """import urllib.request as u
 page = u.build_opener(u.ProxyHandler({})).open("http://127.0.0.1:2379/metrics").read()
 print(int(b"\\netcd_server_is_leader 1" in page))"""
+# The longest wait for a process's answer. One that connects 10,000 sessions can take a minute.
+ANSWER_S = 180
 
 
 class System:
@@ -76,7 +78,7 @@ class System:
                 *(f"{name}={value}" for name, value in (self.options_of(host) | options).items())]
         return Console(f"{program} on host {host}", self.cluster.popen(
             host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE))
+            stdout=subprocess.PIPE), ANSWER_S)
 
     def start(self) -> None:
         """Starts the processes, and waits until they take writes."""

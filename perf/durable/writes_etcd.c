@@ -193,6 +193,9 @@ void contender_poll(int timeout_ms)
 	}
 	n = ssl != NULL ? SSL_read(ssl, in + in_len, (int)(sizeof in - in_len))
 			: read(fd, in + in_len, sizeof in - in_len);
+	if (n == 0) {
+		writes_fail("receive", "etcd has closed the connection");
+	}
 	check("receive", n > 0);
 	in_len += (size_t)n;
 	while (in_len - at >= FRAME_HEAD && in_len - at >= FRAME_HEAD + (get32(in + at) >> 8)) {

@@ -18,6 +18,9 @@ EAGER, EAGER_OPEN = 3, 4096
 # Windows among which the best rate is sought.
 MODERATE = (4, 16)
 SESSION_S = 10
+# One process has all these clients. With twice as many, it takes so long to poll each once that
+# their handshakes time out, and the figure would be its own.
+CROWD = 5000
 
 
 def group(system: Service) -> dict[str, Any]:
@@ -79,7 +82,7 @@ def overload(run: Run) -> None:
     with all_descriptors():
         for _ in run.turns(3):
             run.record("apply() takes 1 ms", CORONET, partial(overloaded, run))
-        count = 1000 if run.options.quick else 10000
+        count = 1000 if run.options.quick else CROWD
         run.record(f"{count:,} sessions lose their replica", CORONET, partial(crowd, run, count))
 
 

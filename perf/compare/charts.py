@@ -67,17 +67,17 @@ HEADLINE = [
 # The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
 # It takes the ratio; or, for a pause, {theirs} and {ours}. It must make sense without the others.
 CONTESTED = [
-    Pair("On kernel sockets, Aeron's invoker answers {} faster than an embedded node", "",
+    Pair("Through a bridge, Aeron's invoker answers {} faster than an embedded node on sockets", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("At the 99th percentile, Aeron's invoker answers {} faster on kernel sockets", "",
          "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
-    Pair("Aeron's driver process, which yields, answers {} faster than a daemon that sleeps", "",
-         "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
+    Pair("Aeron's driver process, which yields, answers {} faster than Coronet's sleeping daemon",
+         "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
          "rates", aeron.flood("1 KB"), MESSAGES, "aeron-multicast", "embedded"),
-    Pair("Where Coronet has no segmentation offload, Aeron with IP fragments leads: {} for 64 KB",
-         "", "rates", aeron.flood("64 KB"), MESSAGES, "aeron-multicast",
-         "embedded-no-offload"),
+    *(Pair("Where Coronet has no segmentation offload, Aeron with multicast and IP fragments sends "
+           f"{size} {{}} faster", "", "rates", aeron.flood(size), MESSAGES, "aeron-multicast",
+           "embedded-no-offload") for size in ("1 KB", "64 KB")),
     Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
     Pair("libraft commits a lone write {} faster than embedded replicas", "",
@@ -192,7 +192,7 @@ def large_lines(results: Results) -> str | None:
 
 
 # By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
-CHARTS = {"headline": ("Coronet beside Aeron, Corosync and libraft", headline_bars),
+CHARTS = {"headline": ("Coronet beside Aeron, Corosync, etcd and libraft", headline_bars),
           "aeron": ("Coronet beside Aeron", aeron_bars),
           "load": ("Latency against offered load", load_lines),
           "large": ("Large clusters on one machine", large_lines),

@@ -35,8 +35,6 @@ LINK_SETTLE_S = 10
 LINK_CUT_S = 4
 # Longer than the default totem.token_retransmit of three nodes.
 TOKEN_REPAIR_S = 1.2
-# A system whose starts wait for timeouts gets fewer of them.
-STARTS_BUDGET_S = 25
 
 
 @dataclass(frozen=True)
@@ -242,20 +240,6 @@ def old_file(subject: Subject, seconds: float) -> Figures:
         old = re.sub(r"\tnode {[^}]*nodeid: 4\n[^}]*}\n", "", cluster.conf(cluster.nodes[3]))
         cluster.set_conf(3, old.replace("config_version: 2", "config_version: 1"))
         return node_3_starts(subject, cluster, seconds)
-
-
-def starts(subject: Subject, nodes: int, count: int) -> Figures:
-    """From the start of the first daemon to a delivery in the whole ring."""
-    times: list[float] = []
-    with cluster_of(subject, nodes) as cluster:
-        while len(times) < count and sum(times) < STARTS_BUDGET_S:
-            began = time.monotonic()
-            cluster.start()
-            Sender(subject, cluster).wait_ring(nodes)
-            times.append(time.monotonic() - began)
-            cluster.pause()
-            cluster.kill()
-    return {"ms": max(times) * 1e3, "starts": len(times)}
 
 
 def pacemaker(subject: Subject) -> Figures:

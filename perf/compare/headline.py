@@ -45,8 +45,8 @@ CONDITIONS = (
     "All nodes share {cpus}. Only the first two rows compare: three daemons with one "
     "configuration, all encrypted. DPDK is two embedded nodes on the virtual device memif; its "
     "kill is of a daemon on AF_XDP. RDMA is three daemons on soft RoCE in an emulated QEMU guest, "
-    "which shows that it works, not how fast a card is. These two encrypt only long messages, with "
-    "AES-GCM.")
+    "which shows that it works, not how fast a card is. DPDK and RDMA encrypt only long messages, "
+    "with AES-GCM.")
 
 
 def cell(results: Results, name: str, case: str, system: str, figure: str) -> str:

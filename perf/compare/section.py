@@ -171,7 +171,8 @@ class Section:
     ratios: tuple[Ratio, ...] = ()
     columns: Columns = Columns.SYSTEMS
     on_request: bool = False  # it runs only if --sections names it
-    # Cases and systems that are measured only to compare with. The manual leaves their figures out.
+    # Cases, systems and figures that are measured only to compare with, or to see that they make no
+    # difference. The manual leaves them out.
     controls: tuple[str, ...] = ()
     # If it is set, pauses occur without a fault too, and may be this long; see tables.noise_ms().
     noise_ms: float | None = None

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from results import DIGITS, SPREAD_MAX, Cell, Sheet, is_pause, more_is_better, number, split_unit
-from section import BASELINE, NO_FAULT, Columns, Ratio, Section
+from section import BASELINE, HEADLINE_TURNS, NO_FAULT, Columns, Ratio, Section
 
 # Its first line has the columns' titles.
 Table = list[list[str]]
@@ -48,14 +48,23 @@ def factor(ratio: float) -> str:
     return (number(ratio) if ratio >= 9.95 else f"{ratio:.1f}") + "×"
 
 
+def is_lower_in_each_turn(low: Cell, high: Cell) -> bool:
+    """A drift of the machine spreads both systems' samples, but not their order within a turn.
+    Equal systems keep one order through nine turns in one run of 256."""
+    return (len(low.samples) == len(high.samples) >= HEADLINE_TURNS
+            and all(a < b for a, b in zip(low.samples, high.samples)))
+
+
 def is_tie(ours: Cell, theirs: Cell) -> bool:
-    """Whether the turns overlap, or the medians differ by no more than the larger spread. A single
-    trial counts as having the spread SPREAD_MAX. Both medians must be above 0."""
+    """Whether the turns overlap, or the medians differ by no more than the larger spread, and
+    neither system has led in each turn. A single trial counts as having the spread SPREAD_MAX.
+    Both medians must be above 0."""
     low, high = sorted((ours, theirs), key=lambda cell: cell.median or 0)
     assert low.median and high.median
     ratio = high.median / low.median
     spread = max(SPREAD_MAX if cell.spread is None else cell.spread for cell in (low, high))
-    return low.middle[-1] >= high.middle[0] or ratio <= 1 + spread or factor(ratio) == factor(1)
+    is_close = low.middle[-1] >= high.middle[0] or ratio <= 1 + spread
+    return (is_close and not is_lower_in_each_turn(low, high)) or factor(ratio) == factor(1)
 
 
 def verdict(ours: Cell, theirs: Cell, figure: str, better: str = "better",
@@ -145,7 +154,7 @@ def published(section: Section, sheet: Sheet) -> tuple[Table, list[str]]:
         said.append(f"The noise is {number(noise_ms(section, sheet) or 0)} ms.")
     if quiet:
         cases = (split_unit(line[0])[0].removesuffix(", delay") for line in quiet)
-        said.append(f"{NOISE.capitalize()}: {'; '.join(cases)}.")
+        said.append(f"Rows {NOISE}: {'; '.join(cases)}.")
     return narrowed(one_unit([head, *(line for line in body if line not in quiet)])), said
 
 

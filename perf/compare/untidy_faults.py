@@ -17,6 +17,7 @@ WATCH = str(Path(__file__).with_name("quorum_watch.py"))
 TOKEN_S = 3
 SECOND_CUT_TOKENS = 0.85
 BACK_FOR_S = 8
+STOP_BESIDE_RETURNER = f"a node stops {BACK_FOR_S} s after another's second return"
 DEAF_S, HEARING_S = 4.5, 1.5
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH = 0x4206, 0x4207, 17
 
@@ -166,7 +167,7 @@ def hung_thread(subject: Subject, seconds: float) -> Figures:
 # By label: the nodes, and the experiment.
 CASES: dict[str, tuple[int, Callable[[Subject, float], Figures]]] = {
     f"a node loses one path, and {SECOND_CUT_TOKENS} `token` later all": (3, cut_in_steps),
-    f"a node stops {BACK_FOR_S} s after another's second return": (3, stop_beside_returner),
+    STOP_BESIDE_RETURNER: (3, stop_beside_returner),
     "a node loses 90 % of what is sent to it": (3, lossy_node),
     f"a node is deaf for {DEAF_S} s in every {DEAF_S + HEARING_S:g}": (4, deaf_in_turns),
     "one of two links loses 60 % of a node's packets (knet, `token: 1000`)": (3, lossy_link),

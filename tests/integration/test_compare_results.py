@@ -159,6 +159,13 @@ class Noise(unittest.TestCase):
                 ([0], [5], ""), ([SATURATED], [5], "")):
             self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), said, (ours, theirs))
 
+    def test_a_drift_hides_no_lead_in_each_of_nine_turns(self) -> None:
+        theirs = [100, 400, 200, 800, 300, 600, 500, 900, 700]
+        ours = [1.3 * sample for sample in theirs]
+        self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), "1.3× worse")
+        self.assertEqual(tables.verdict(Cell([99, *ours[1:]]), Cell(theirs), P50), tables.TIE)
+        self.assertEqual(tables.verdict(Cell(ours[:5]), Cell(theirs[:5]), P50), tables.TIE)
+
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
@@ -170,14 +177,14 @@ class Noise(unittest.TestCase):
                                         "hang": {"etcd": 1590, CORONET: 19.5}}, 19.5)
         self.assertEqual(tables.published(SECTIONS["majority"], sheet), (
             [["", "etcd", "Coronet"], ["hang, delay [ms]", "1,600", "below the noise"]],
-            ["The noise is 20 ms.", "Below the noise: cut."]))
+            ["The noise is 20 ms.", "Rows below the noise: cut."]))
 
     def test_so_is_one_no_longer_than_without_a_fault(self) -> None:
         sheet = sheet_of("[ms]", {NO_FAULT: {CORONET: 22}, "stop": {CORONET: 21},
                                   "silence": {CORONET: 23}}, 5)
         self.assertEqual(tables.published(SECTIONS["leader"], sheet), (
             [["", "Coronet"], ["silence [ms]", "23"]],
-            ["The noise is 22 ms.", "Below the noise: stop."]))
+            ["The noise is 22 ms.", "Rows below the noise: stop."]))
 
     def test_other_figures_are_not(self) -> None:
         for name, figure in (("majority", "catches up [s]"), ("recovery", "[ms]")):

@@ -20,6 +20,7 @@ from stream_load import ANSWER, Memif, embedded_kind, one_turn
 from testbed import Setup, Testbed
 
 ROUND_TRIP, FLOOD, HOP = "a peer's answer", "64 B, one sender", "a token's hop"
+SAFE_FLOOD = f"{FLOOD}, SAFE"
 HOP_ROUNDS = 5000
 
 
@@ -44,7 +45,7 @@ def dpdk(run: Run) -> None:
         for _ in run.turns(HEADLINE_TURNS):
             one_turn(run, {"bare": Memif(bed, bare)}, 2, {ROUND_TRIP: ANSWER}, 0.4)
             one_turn(run, nodes, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, HEADLINE_S)
-            one_turn(run, safe, 2, {f"{FLOOD}, SAFE": "64"}, 0.4)
+            one_turn(run, safe, 2, {SAFE_FLOOD: "64"}, 0.4)
 
 
 def hop_p50(output: str, variant: str) -> Figures:
@@ -92,7 +93,7 @@ def rdma(run: Run) -> None:
 
 DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 85,
                {"bare": "the bare device", BASELINE: "baseline", CORONET: "Coronet"},
-               (Ratio("Coronet is", CORONET, BASELINE),))
+               (Ratio("Coronet is", CORONET, BASELINE),), controls=(SAFE_FLOOD,))
 DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpdk_hop, 15,
                    {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
                    (Ratio("DPDK is", "dpdk", "udp"),))

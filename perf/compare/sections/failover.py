@@ -101,12 +101,10 @@ def untidy(run: Run) -> None:
 
 def recovery(run: Run) -> None:
     """The rest of what takes Corosync seconds. Its trials wait side by side."""
-    nodes, ours = 3 if run.options.quick else 16, (CORONET,)
+    ours = (CORONET,)
     cases = [Case("the pause when one of two links is cut and restored (knet)", 3,
                   partial(faults.link_lost, mode="passive"), ours, 3),
-             Case("the pause when one token is lost", 3, faults.token_lost, (CORONET, COROSYNC), 3),
-             Case(f"from a common start to a ring of {nodes}, the slowest of three", nodes,
-                  partial(faults.starts, nodes=nodes, count=3), ours)]
+             Case("the pause when one token is lost", 3, faults.token_lost, (CORONET, COROSYNC), 3)]
     if shutil.which("pacemakerd"):
         cases += [Case("from a kill until Pacemaker moves a resource", 3, faults.pacemaker, ours)]
     else:
@@ -149,9 +147,9 @@ trial_section = partial(Section, systems=DAEMONS, columns=Columns.FIGURES)
 FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 130)
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40, noise_ms=SLOW_SENDER_MS)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65,
-                       noise_ms=SLOW_SENDER_MS)
-RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over; all nodes start",
-                   recovery, 75, DAEMONS)
+                       controls=(untidy_faults.STOP_BESIDE_RETURNER,), noise_ms=SLOW_SENDER_MS)
+RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over", recovery, 50,
+                   DAEMONS)
 SOAK = trial_section("soak", "overload, frozen daemons and loss", soak, 1210, on_request=True)
 ALARMS = trial_section("alarms", "false alarms of `--profile latency` under load", alarms, 1205,
                        systems=OURS, on_request=True)

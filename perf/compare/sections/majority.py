@@ -20,6 +20,7 @@ from systems import HOSTS, System
 
 OUTSIDER = 4
 DELAY = "delay [ms]"
+OUTSIDE, FAR_LEARNER = "the fourth node receives", "a replica without a vote is 40 ms away"
 # The status page names a new sequencer within this time [s].
 STATUS_S = 1.2
 # Longer than a ring of four takes to go on without a silent node [s].
@@ -236,10 +237,10 @@ MINORITY: dict[str, Fault] = {"freezes for 500 ms": freeze, "loses 10 %": lose,
 # The section replica-faults kills the leader.
 LEADER: dict[str, Trial] = {"the leader's process hangs": leader_hangs}
 ONCE_OURS: dict[str, Trial] = {
-    "the fourth node receives": bytes_outside,
+    OUTSIDE: bytes_outside,
     "a replica was away for 3 s; two writers fill the links": returns_to_full_links,
     "an empty replica fetches 60 MB": fetches_log,
-    "a replica without a vote is 40 ms away": far_learner}
+    FAR_LEARNER: far_learner}
 
 
 def one_turn(run: Run, name: str, kind: type[System], whole: bool) -> None:
@@ -275,4 +276,4 @@ def majority(run: Run) -> None:
 MAJORITY = Section("majority", "durable writes beside a slow, silent or returning minority",
                    majority, 180,
                    {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"},
-                   noise_ms=0)
+                   controls=(OUTSIDE, FAR_LEARNER), noise_ms=0)

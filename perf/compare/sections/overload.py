@@ -18,8 +18,8 @@ EAGER, EAGER_OPEN = 3, 4096
 # Windows among which the best rate is sought.
 MODERATE = (4, 16)
 SESSION_S = 10
-# One process has all these clients. With twice as many, it takes so long to poll each once that
-# their handshakes time out, and the figure would be its own.
+# One process has all these clients. It would take many seconds to poll twice as many once each, and
+# the figure would be its own.
 CROWD = 5000
 
 

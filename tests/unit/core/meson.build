@@ -21,5 +21,5 @@ test('core_idle', executable('test_idle', 'test_idle.c',
 foreach name : ['channel', 'copies', 'latency', 'recorder', 'senders', 'snapshots', 'stall_meter',
     'stats']
   test('core_' + name, executable('test_' + name, 'test_' + name + '.c',
-    dependencies: [dep_unit, dep_core, dep_threads]), suite: 'unit')
+    dependencies: [dep_cases, dep_core, dep_threads]), suite: 'unit')
 endforeach

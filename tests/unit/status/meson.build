@@ -1,5 +1,5 @@
 test('status_page', executable('test_status_page', 'test_status_page.c',
-  dependencies: [dep_unit, dep_status, dep_threads]), suite: 'unit')
+  dependencies: [dep_cases, dep_status, dep_threads]), suite: 'unit')
 test('status_recent_errors', executable('test_recent_errors', 'test_recent_errors.c',
   dependencies: [dep_unit, dep_status_collect]), suite: 'unit')
 # The loader is the test's.

@@ -8,8 +8,8 @@ dep_cases = declare_dependency(
   dependencies: dep_cmocka)
 
 # Optimizing the unit tests' own code takes longer than running it, so a build for checks leaves it
-# unoptimized. The product keeps the build's level, and so do the models, the fuzz targets and their
-# fixtures, which link dep_cases: they run long, or must show what a compiler reorders.
+# unoptimized. The product keeps the build's level, and so do tests that link dep_cases instead:
+# those that run long, such as models and fuzz targets, or must show what a compiler reorders.
 dep_unit = declare_dependency(dependencies: dep_cases,
   compile_args: get_option('dassert') == 'on' ? ['-O0'] : [])
 

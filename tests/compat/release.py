@@ -31,7 +31,7 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
             "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9"}
 NEWEST = list(RELEASES)[-1]
 # Only the long forms build these, between two that the short forms run. Those open their state.
-BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0")
+BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0", "0.4.0")
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 # These take a quarter of a build. Only --full runs them in releases before the newest.

@@ -252,9 +252,9 @@ def main():
                        if part is node_by_node or version == release.NEWEST or args.full]
                 + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))] * args.full
                 + [(f"{release.NEWEST}: back",
-                    lambda a: all_at_once(release.beside(a, release.NEWEST), back=True)),
-                   ("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
-                   ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))]
+                    lambda a: all_at_once(release.beside(a, release.NEWEST), back=True))]
+                + [("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
+                   ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))] * args.full
                 + [(f"{version}: record", lambda a, v=version: record(release.beside(a, v)))
                    for version in release.since("0.3.0") if args.full])
 

@@ -218,7 +218,7 @@ def filled_disks(args):
 def main():
     args = release.arguments(__doc__)
     common = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
-    parts = {"0.4.0": [kept_out, *common * args.full],
+    parts = {"0.4.0": [kept_out, *common] * args.full,
              "0.5.0": [*common, *[filled_disks] * args.full]}
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))

@@ -5,8 +5,7 @@
 Every node sends messages throughout, and vscheck.py judges their order. Shared keys are written
 while each node is replaced, and no acknowledged write may be lost.
 
-The short form takes the oldest and the newest release, and 0.4.0 on AF_XDP and beside patient
-nodes.
+The short form takes the oldest and the newest release.
 """
 
 import concurrent.futures
@@ -276,14 +275,14 @@ def main():
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
-        *[("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
+        *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
+          ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
           ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
         *[(f"0.5.0: {cls.name}, {name}",
            lambda a, c=cls, k=keys: long_messages(release.beside(a, "0.5.0"), c, *k))
           for cls in (netns.Coronet, netns.CoronetDpdk, netns.CoronetXdp)
           for name, keys in CIPHERS.items()] * args.full,
-        ("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
 

@@ -52,7 +52,6 @@ OTHER_SCHEDULE = {
 LONGEST = (
     "interop/test_corosync_merge.py",
     "compat/test_upgrade.py",  # builds the oldest release and the newest
-    "compat/test_groups.py",  # builds 0.4.0
     "interop/test_corosync_ring.py",
     "parity/test_daemons.py",
     "integration/hostile/test_hostile_client.py",

@@ -62,9 +62,10 @@ static bool grow(struct cn_conf_names *names)
 {
 	size_t cap = names->cap == 0 ? 16 : 2 * names->cap;
 	uint32_t *index = calloc(2 * cap, sizeof *index);
-	struct cn_conf_answer *grown =
-		index != NULL ? realloc(names->a, cap * sizeof *grown) : NULL;
+	struct cn_conf_answer *grown;
 
+	cn_assert(names->n == 0 || names->a != NULL);
+	grown = index != NULL ? realloc(names->a, cap * sizeof *grown) : NULL;
 	if (grown == NULL) {
 		free(index);
 		return false;

@@ -10,8 +10,9 @@
 
 /** Nobody sends from there (RFC 863). */
 #define PORT_DISCARD 9
-/** Most that knet and a cipher add to a frame [bytes]. */
-#define WRAPPING 160u
+/** Most that a packet is charged besides its buffer: the kernel's descriptor, and what knet and a
+ * cipher add [bytes]. */
+#define PACKET_CHARGE 1024u
 
 void cn_direct_sockets_init(struct cn_direct_sockets *s, unsigned ifindex, uint8_t dscp)
 {
@@ -97,8 +98,9 @@ static uint32_t charge_of(const struct cn_burst *b, bool segments)
 		uint32_t len = b->frame[i]->len;
 		bool joins = segments && i != 0 && len == b->frame[i - 1]->len;
 
-		/* A packet of its own has a descriptor, and a buffer that is a power of two. */
-		charge += joins ? len + WRAPPING : 2 * len + 1024;
+		/* A send of its own has a buffer that is a power of two. Segments share one, but a
+		 * queueing discipline such as tbf cuts them into packets. */
+		charge += (joins ? len : 2 * len) + PACKET_CHARGE;
 	}
 	return charge;
 }
@@ -117,7 +119,8 @@ static bool is_busy(struct cn_direct_sockets *s, uint32_t i)
 struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct cn_burst *b,
 	uint32_t node, const struct cn_offload *offload)
 {
-	uint32_t need = charge_of(b, offload->state == CN_OFFLOAD_ON) + CN_BURST_SPARE * 1024;
+	uint32_t need =
+		charge_of(b, offload->state == CN_OFFLOAD_ON) + CN_BURST_SPARE * PACKET_CHARGE;
 	uint32_t at = place_of(s, node);
 	bool device = s->n > 1;
 
@@ -125,7 +128,7 @@ struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct 
 		return (struct cn_room){.n = b->n};
 	}
 	if (s->open[at].credit >= need || !is_busy(s, at) || s->open[at].credit >= need) {
-		/* A queueing discipline may cut a send into packets, which raises the charge. */
+		/* The send may fall back to single datagrams, which raises the charge. */
 		s->open[at].credit -= CN_MIN(s->open[at].credit, charge_of(b, false));
 		return (struct cn_room){.n = b->n};
 	}

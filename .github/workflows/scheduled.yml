@@ -4,12 +4,18 @@
 name: Scheduled
 on:
   schedule:
-    - cron: "17 2 * * 1-6" # new seeds, libFuzzer, and stalls
+    - cron: "17 2 * * 1-6" # the nightly tier, new seeds, libFuzzer, and stalls
     - cron: "17 2 * * 0" # the full tier too
   workflow_dispatch:
 permissions:
   contents: read
 jobs:
+  nightly:
+    uses: ./.github/workflows/run.yml
+    with:
+      name: nightly
+      command: tests/run --nightly
+      minutes: 60
   seeds:
     uses: ./.github/workflows/run.yml
     with:

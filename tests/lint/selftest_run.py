@@ -263,7 +263,8 @@ def installation():
         for command, wanted, unwanted in (
                 ("quickstart", {"gcc"}, {"libdpdk-dev", "corosync"}),
                 ("tests/run", {"libdpdk-dev", "corosync"}, {"pacemaker", "qemu-system-x86"}),
-                ("tests/run --slow", {"pacemaker", "qemu-system-x86"}, {"linux-image-amd64"})):
+                ("tests/run --slow", {"pacemaker", "qemu-system-x86"}, {"linux-image-amd64"}),
+                ("tests/run --nightly", {"sbd", "spin"}, {"qemu-system-x86"})):
             done = subprocess.run(["sh", "-c", "./" + command], cwd=builds.ROOT, check=False,
                                   env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
                                   capture_output=True, text=True)

@@ -21,8 +21,8 @@ from builds import ROOT
 from report import FAILED, NOT_RUN, PASSED, Report
 from session import Session
 
-OTHER_TIERS = ("tests/run is the default tier, --quick less, --slow adds the rest of CI, --full "
-               "the long forms; --list names the suites.")
+OTHER_TIERS = ("tests/run is the default tier, --quick less, --slow adds the rest of CI, "
+               "--nightly more suites, --full the long forms; --list names the suites.")
 
 
 def options():
@@ -34,6 +34,8 @@ def options():
                        help="an incremental build, unit, model, sim, and lints on changed files")
     which.add_argument("--slow", action="store_true",
                        help="the suites that CI runs after the default ones")
+    which.add_argument("--nightly", action="store_true",
+                       help="the suites that run each night, for which CI has no time")
     which.add_argument("--suite", action="append", choices=list(suites.SUITES), metavar="NAME",
                        help="only this suite; may be repeated")
     parser.add_argument("--full", action="store_true",
@@ -61,9 +63,9 @@ def selection(args):
         return "quick tier", quick.SUITES
     if args.suite:
         return "selected suites", [s for s in suites.SUITES.values() if s.name in args.suite]
-    if args.full and not args.slow:
+    tier = "slow" if args.slow else "nightly" if args.nightly else "default"
+    if args.full and tier == "default":
         return "full tier", list(suites.SUITES.values())
-    tier = "slow" if args.slow else "default"
     return f"{tier} tier", [s for s in suites.SUITES.values() if s.tier == tier]
 
 

@@ -6,6 +6,7 @@ import json
 import os
 import platform
 import re
+import shutil
 import subprocess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -50,11 +51,14 @@ QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Ddassert=on")
 # The first report ends a test anyway, and code that need not go on after one compiles faster.
 SANITIZED = (*QUICK_TO_COMPILE, "-Dc_args=-g1 -fno-sanitize-recover=all",
              "-Db_sanitize=address,undefined")
+# gold links the sanitizers' large objects in half the time. Debian 13 does not install it.
+QUICK_TO_LINK = ("-Dc_link_args=-fuse-ld=gold",) if shutil.which("ld.gold") else ()
 
 GCC = Build("gcc", "gcc", CHECKED)
-ASAN = Build("asan", "gcc", SANITIZED, slowdown=4)
+ASAN = Build("asan", "gcc", (*SANITIZED, *QUICK_TO_LINK), slowdown=4)
 TSAN = Build("tsan", "gcc",
-             (*QUICK_TO_COMPILE, "-Dc_args=-g1", "-Dwerror=true", "-Db_sanitize=thread"),
+             (*QUICK_TO_COMPILE, *QUICK_TO_LINK, "-Dc_args=-g1", "-Dwerror=true",
+              "-Db_sanitize=thread"),
              slowdown=10, needs_fixed_addresses=True)
 LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),
                   only=re.compile("^libfuzzer_"), needs_fixed_addresses=True)

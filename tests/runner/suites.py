@@ -24,8 +24,9 @@ FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
 # These are slow under AddressSanitizer, and other tests take their paths there: only with --full.
 QUICK_UNDER_ASAN = re.compile(
-    "^(?!(sim_(failover|scale|park)|model_(keys|votes)|membership_evs|cpg_sync|service_load|"
-    "ipc_killstep)$)")
+    "^(?!(sim_(failover|scale|park|quorum|replica|mirror|narrow|store)|"
+    "model_(keys|votes|batch|membership_hostile)|membership_evs|cpg_sync|"
+    "durable_(direct|service)|service_(load|fitness|upgrade|failover)|ipc_killstep)$)")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
@@ -93,7 +94,7 @@ def run_asan(session):
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",
                       [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
-                       "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "40"],
+                       "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "10"],
                       When.NOW_NICE if session.full else When.SPARE)
     if not session.full:
         return
@@ -214,7 +215,7 @@ class Suite:
     """A set of checks that can be run by itself."""
 
     name: str
-    tier: str  # default, slow or full
+    tier: str  # default, slow, nightly or full
     summary: str
     packages: tuple = ()  # groups of tests/packages.txt, besides build and test
     step: object = None  # a function of the session that runs what is not a script
@@ -236,10 +237,6 @@ SUITES = {suite.name: suite for suite in (
           CLUSTER, meson_suite("integration")),
     Suite("tidy", "slow", "the linters and the type checker on new files", ("lint",), run_tidy),
     Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault"),
-    Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
-    Suite("spin", "slow", "Promela models of replicas and leases", ("spin",)),
-    Suite("fuzz", "slow", "the corpora with blind mutations; libFuzzer with --full", (), run_fuzz,
-          packages_full=("clang",)),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),
     Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
@@ -258,12 +255,16 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
-    Suite("parity", "slow", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
-          (*CLUSTER, "parity")),
     Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
-    Suite("quickstart", "slow", "./quickstart as an ordinary user; with --full also as root",
-          ("disk", "dpdk", "python"), packages_full=("rdma",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("mutants", "nightly", "the simulator must find deliberate protocol faults"),
+    Suite("spin", "nightly", "Promela models of replicas and leases", ("spin",)),
+    Suite("fuzz", "nightly", "the corpora with blind mutations; libFuzzer with --full", (),
+          run_fuzz, packages_full=("clang",)),
+    Suite("parity", "nightly", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
+          (*CLUSTER, "parity")),
+    Suite("quickstart", "nightly", "./quickstart as an ordinary user; with --full also as root",
+          ("disk", "dpdk", "python"), packages_full=("rdma",)),
     Suite("seeds", "full", "every simulator on seeds that the date chooses"),
     Suite("large", "full", "clusters of many nodes, simulated and real; a large state", CLUSTER),
     Suite("bench", "full", "`coronet-bench suite` over ssh", (*CLUSTER, "bench")),

@@ -8,7 +8,7 @@ from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
 from sections import aeron, corosync, failover, large, leader, replicas
-from tables import factor, is_tie, times_better, verdict
+from tables import lead, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
@@ -65,7 +65,7 @@ HEADLINE = [
          "embedded")]
 
 # The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
-# It takes the ratio; or, for a pause, {theirs} and {ours}. It must make sense without the others.
+# It takes lead(); or, for a pause, {theirs} and {ours}. It must make sense without the others.
 CONTESTED = [
     Pair("Through a bridge, Aeron's invoker answers {} faster than an embedded node on sockets", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
@@ -99,13 +99,13 @@ def unit(figure: str) -> str:
 
 
 def peers_ahead(results: Results, most: int | None = None) -> str:
-    """A list of the cases in which a peer leads by more than the spread, the furthest first."""
+    """A list of the cases in which a peer leads, the furthest first."""
     ahead = []
     for pair in CONTESTED:
         theirs, ours = pair.cells(results)
-        if (ratio := pair.ratio(results)) and ratio < 1 and not is_tie(ours, theirs):
+        if (ratio := pair.ratio(results)) and ratio < 1 and (by := lead(ours, theirs)):
             ahead.append((ratio, pair.title.format(
-                factor(ratio), theirs=f"{theirs} {unit(pair.figure)}",
+                by, theirs=f"{theirs} {unit(pair.figure)}",
                 ours=f"{ours} {unit(pair.figure)}")))
     return "\n".join(f"- {sentence}." for _, sentence in sorted(ahead)[:most])
 

@@ -11,7 +11,7 @@ from section import BASELINE, HEADLINE_TURNS, NO_FAULT, Columns, Ratio, Section
 # Its first line has the columns' titles.
 Table = list[list[str]]
 COLUMNS_MAX = 6
-TIE, NOISE = "within the spread", "below the noise"
+TIE, NOISE, STEADY = "within the spread", "below the noise", "consistently"
 
 
 def joined(parts: Iterable[object]) -> str:
@@ -55,16 +55,19 @@ def is_lower_in_each_turn(low: Cell, high: Cell) -> bool:
             and all(a < b for a, b in zip(low.samples, high.samples)))
 
 
-def is_tie(ours: Cell, theirs: Cell) -> bool:
-    """Whether the turns overlap, or the medians differ by no more than the larger spread, and
-    neither system has led in each turn. A single trial counts as having the spread SPREAD_MAX.
-    Both medians must be above 0."""
+def lead(ours: Cell, theirs: Cell) -> str | None:
+    """By how much one of the two leads: a factor, STEADY, or None for a tie. There is no factor if
+    the turns overlap, or the medians differ by no more than the larger spread. A single trial
+    counts as having the spread SPREAD_MAX. Both medians must be above 0."""
     low, high = sorted((ours, theirs), key=lambda cell: cell.median or 0)
     assert low.median and high.median
     ratio = high.median / low.median
     spread = max(SPREAD_MAX if cell.spread is None else cell.spread for cell in (low, high))
-    is_close = low.middle[-1] >= high.middle[0] or ratio <= 1 + spread
-    return (is_close and not is_lower_in_each_turn(low, high)) or factor(ratio) == factor(1)
+    if factor(ratio) == factor(1):
+        return None
+    if low.middle[-1] < high.middle[0] and ratio > 1 + spread:
+        return factor(ratio)
+    return STEADY if is_lower_in_each_turn(low, high) else None
 
 
 def verdict(ours: Cell, theirs: Cell, figure: str, better: str = "better",
@@ -74,7 +77,8 @@ def verdict(ours: Cell, theirs: Cell, figure: str, better: str = "better",
     ratio = times_better(ours, theirs, figure)
     if not ratio or is_pause(figure):
         return ""
-    return TIE if is_tie(ours, theirs) else f"{factor(ratio)} {better if ratio > 1 else worse}"
+    by = lead(ours, theirs)
+    return f"{by} {better if ratio > 1 else worse}" if by else TIE
 
 
 def noise_ms(section: Section, sheet: Sheet) -> float | None:

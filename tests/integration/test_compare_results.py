@@ -162,7 +162,7 @@ class Noise(unittest.TestCase):
     def test_a_drift_hides_no_lead_in_each_of_nine_turns(self) -> None:
         theirs = [100, 400, 200, 800, 300, 600, 500, 900, 700]
         ours = [1.3 * sample for sample in theirs]
-        self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), "1.3× worse")
+        self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), "consistently worse")
         self.assertEqual(tables.verdict(Cell([99, *ours[1:]]), Cell(theirs), P50), tables.TIE)
         self.assertEqual(tables.verdict(Cell(ours[:5]), Cell(theirs[:5]), P50), tables.TIE)
 

@@ -22,7 +22,6 @@ from sections.replicas import ELECTION_S, MANY, ONE, PAUSE, RATE, SMALL, install
 from systems import CLIENT, HOSTS, Service, System
 
 OWN, QUERY, KILLED = "own", "a query", "the serving replica, or etcd's leader, is killed"
-FAR_MIRROR, WITHOUT, WITH = "a mirror 40 ms away", "p50 without [us]", "with [us]"
 WINDOWS = {ONE: 1, MANY: 1024}
 # A disk's speed drifts within seconds, so two variants alternate so often within a turn.
 PAIRS = 4
@@ -112,7 +111,7 @@ def beside(run: Run, system: Service, pid: int) -> Figures:
             system.connect(port)
             times[signum].append(sample(run, system, CLIENT, 1)[P50])
     without, loaded = (statistics.median(each) for each in times.values())
-    return {WITHOUT: without, WITH: loaded}
+    return {"p50 without [us]": without, "with [us]": loaded}
 
 
 def idle_sessions(run: Run, count: int) -> Figures:
@@ -158,7 +157,7 @@ def all_descriptors() -> Iterator[None]:
 def bystanders(run: Run) -> None:
     with all_descriptors():
         for turn in run.turns(3):
-            run.record(FAR_MIRROR, CORONET, partial(far_mirror, run))
+            run.record("a mirror 40 ms away", CORONET, partial(far_mirror, run))
             for count in (1000, 10000) if turn == 0 and not run.options.quick else (1000,):
                 run.record(f"{count:,} idle sessions", CORONET, partial(idle_sessions, run, count))
 
@@ -170,5 +169,4 @@ REQUESTS = Section(
     (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN),
      Ratio("against the baseline", other=BASELINE)), controls=(OWN,), noise_ms=0)
 BYSTANDERS = Section("bystanders", "a request's time beside idle sessions, and beside a mirror",
-                     bystanders, 130, {CORONET: "Coronet"}, columns=Columns.FIGURES,
-                     controls=(FAR_MIRROR, WITHOUT, WITH))
+                     bystanders, 130, {CORONET: "Coronet"}, columns=Columns.FIGURES)

@@ -82,12 +82,12 @@ static void send__many_nodes__bounded_sockets_and_the_port_stays_taken(void **st
 }
 
 /** Keeps the target's socket busy, and sets its buffer [bytes]. @return frames of b that fit */
-static uint32_t room_in(int buffer, const struct cn_burst *b)
+static uint32_t room_in(uint32_t buffer, const struct cn_burst *b)
 {
 	int fd = sockets.open[0].fd;
 
 	assert_int_equal(send(fd, "", 1, MSG_MORE), 1);
-	assert_int_equal(cn_socket_option(fd, SOL_SOCKET, SO_SNDBUF, buffer / 2), 0);
+	assert_int_equal(cn_socket_option(fd, SOL_SOCKET, SO_SNDBUF, (int)buffer / 2), 0);
 	sockets.open[0].credit = 0;
 	return cn_direct_sockets_room(
 		&sockets, b, target.node, &(struct cn_offload){.state = CN_OFFLOAD_ON})
@@ -97,16 +97,17 @@ static uint32_t room_in(int buffer, const struct cn_burst *b)
 static void room__a_shaper_may_cut_the_send__progress_records_still_fit(void **state)
 {
 	/* Behind tbf, Linux on x86-64 charges each segment so much more than its length [bytes]. */
-	const int descriptor = 832;
+	const uint32_t descriptor = 832;
 	struct cn_frame frame = {.len = 1445};
 	struct cn_burst b = {.n = 41};
+	uint32_t charged = b.n * frame.len + (b.n + CN_BURST_SPARE) * descriptor;
 
 	(void)state;
 	for (uint32_t i = 0; i < b.n; i++) {
 		b.frame[i] = &frame;
 	}
 	(void)round_trip(CN_OFFLOAD_OFF);
-	assert_int_equal(room_in((int)b.n * ((int)frame.len + descriptor), &b), 0);
+	assert_int_equal(room_in(charged - 1, &b), 0);
 	/* Half of the buffer suffices, so that a fast link has several bursts in flight. */
 	assert_int_equal(room_in(CN_DIRECT_SOCKET_BUF, &b), b.n);
 }

@@ -3,7 +3,7 @@
 """libcoronet's groups, replicas and embedded node: programs of a release run on today's libraries
 and daemon, and share a group with today's. The programs are the release's own tests and examples.
 
-Of older releases the short form runs only the calls.
+The short form has only the newest release.
 """
 
 import itertools
@@ -151,8 +151,7 @@ def main():
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version in release.since("0.2.0") if release.is_built(args, version)
-                       for part in (calls, groups, embedded, replicas)
-                       if part is calls or version == release.NEWEST or args.full])
+                       for part in (calls, groups, embedded, replicas)])
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ jobs:
     with:
       name: nightly
       command: tests/run --nightly
-      minutes: 60
+      minutes: 90
   seeds:
     uses: ./.github/workflows/run.yml
     with:
@@ -44,9 +44,9 @@ jobs:
       matrix:
         # A job may take six hours. el9 is left out: it needs micromamba, which Debian 12 lacks.
         suites:
-          - lint unit model sim integration tidy spin
+          - lint unit model sim integration tidy headers spin
           - swarm mutants large
-          - asan tsan
+          - asan asan-slow tsan
           - hostile faults diagnosis dpdk system monitoring browser
           - replicas disk compat
           - interop parity bench

@@ -14,7 +14,7 @@ foreach name : ['format', 'headers']
   test('lint_' + name, files(name + '.sh'), args: lint_root, suite: 'lint', timeout: 120)
 endforeach
 
-# new_files.py takes minutes, so tests/run has it in the suite tidy of the slow tier.
+# tests/run defers these two to slower tiers, and has new_files.py in the suite tidy.
 
 test('lint_debian', python,
   args: [files('debian.py'), '--root', lint_root, '--build', meson.project_build_root()],

@@ -12,10 +12,6 @@ from builds import GCC, ROOT
 
 BUILD = dataclasses.replace(GCC, incremental=True)
 LINTS = os.path.join(ROOT, "tests", "lint")
-# These would take a third of the time, and are left to the default tier.
-SLOWEST = "dpdk_cards|sim_failover|sim_scale"
-# These lints take long on the whole tree, so they get the changed files instead.
-BY_FILE = "lint_format|lint_headers"
 # Meson tests that only a change below these folders can fail.
 ONLY_AFTER = {"can_fail_.*": ("tests/lint/", "tests/runner/", ".ci/", ".github/"),
               "lint_installed_headers|abi": ("ipc-shm/include/", "ipc-shm/lib/", "tests/data/abi/")}
@@ -43,8 +39,8 @@ def changed_files(root=ROOT):
 
 def lint_names(changed):
     """A pattern for the meson tests of the suite lint that these changes need."""
-    left_out = [BY_FILE, *(names for names, folders in ONLY_AFTER.items()
-                           if not any(path.startswith(folders) for path in changed))]
+    left_out = [suites.DEFERRED_NAMES, *(names for names, folders in ONLY_AFTER.items()
+                                         if not any(path.startswith(folders) for path in changed))]
     return re.compile(f"^(?!({'|'.join(left_out)})$)")
 
 
@@ -65,8 +61,8 @@ def run_lint(session):
 
 
 def meson_suite(name):
-    """A step that runs a suite of meson tests but for the slowest."""
-    return lambda session: session.meson(name, BUILD, name, only=re.compile(f"^(?!({SLOWEST})$)"),
+    """A step that runs a suite of meson tests but for the deferred."""
+    return lambda session: session.meson(name, BUILD, name, only=suites.NOT_DEFERRED,
                                          CORONET_TEST_QUICK="1")
 
 

@@ -14,6 +14,12 @@ from session import When
 
 SYSTEMS = os.path.join(ROOT, "tests", "systems")
 
+# Meson tests that would take the default tier past its 10 minutes. For each suite that runs some
+# instead: their meson suite, and their names.
+DEFERRED = {"tidy": ("lint", "lint_format"), "headers": ("lint", "lint_headers"),
+            "dpdk": ("unit", "dpdk_cards"), "swarm": ("sim", "sim_failover|sim_scale")}
+DEFERRED_NAMES = "|".join(names for _, names in DEFERRED.values())
+NOT_DEFERRED = re.compile(f"^(?!({DEFERRED_NAMES})$)")
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
@@ -22,11 +28,13 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
-# These are slow under AddressSanitizer, and other tests take their paths there: only with --full.
-QUICK_UNDER_ASAN = re.compile(
-    "^(?!(sim_(failover|scale|park|quorum|replica|mirror|narrow|store)|"
+# These are slow under AddressSanitizer, and other tests take their paths there: the suite asan
+# leaves them to asan-slow.
+SLOW_UNDER_ASAN = re.compile(
+    "^(sim_(failover|scale|park|quorum|replica|mirror|narrow|store)|"
     "model_(keys|votes|batch|membership_hostile)|membership_evs|cpg_sync|"
-    "durable_(direct|service)|service_(load|fitness|upgrade|failover)|ipc_killstep)$)")
+    "durable_(direct|service)|service_(load|fitness|upgrade|failover)|ipc_killstep)$")
+QUICK_UNDER_ASAN = re.compile(f"^(?!{SLOW_UNDER_ASAN.pattern})")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
@@ -42,13 +50,20 @@ NOT_UNDER_QEMU = {
     "host_realtime": "ignores the madvise() that drops pages",
     "ipc_dispatch": "has no robust futexes",
     "rings_shm": "ignores MADV_REMOVE",
+    "transport_direct_sockets": "passes on only the first word of SO_MEMINFO",
     "transport_udp_form": "has threads, so it cannot enter a user namespace",
 }
 
 
 def meson_suite(name):
-    """A step that runs the meson tests of this suite in the gcc build."""
-    return lambda session: session.meson(name, GCC, name)
+    """A step that runs the meson tests of this suite in the gcc build, but for the deferred."""
+    return lambda session: session.meson(name, GCC, name, only=NOT_DEFERRED)
+
+
+def deferred(name):
+    """A step that runs the meson tests that are deferred to this suite."""
+    origin, names = DEFERRED[name]
+    return lambda session: session.meson(name, GCC, origin, only=re.compile(f"^({names})$"))
 
 
 def run_swarm(session, build, seeds):
@@ -63,12 +78,13 @@ def run_swarm(session, build, seeds):
 
 def run_sim(session):
     """The scenarios and the simulators."""
-    session.meson("sim", GCC, "sim")
+    meson_suite("sim")(session)
     run_swarm(session, GCC, 100)
 
 
 def run_tidy(session):
     """Minutes of CPU time without a timeout that matters, so it runs in the background."""
+    deferred("tidy")(session)
     path = session.require("tidy", GCC, "tidy_new_files")
     if path is not None:
         session.check("tidy", GCC, "tidy_new_files",
@@ -84,12 +100,22 @@ def run_fuzz(session):
         session.meson("fuzz", LIBFUZZER, "libfuzzer")
 
 
-def run_asan(session):
+def sanitize(session, name, meson_suites, only):
     """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
     session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
-    for suite in ("unit", "model", "fuzz", "sim", "integration"):
-        session.meson("asan", ASAN, suite, only=None if session.full else QUICK_UNDER_ASAN,
-                      long=suite == "fuzz", CORONET_TEST_QUICK="0" if session.full else "1")
+    for suite in meson_suites:
+        session.meson(name, ASAN, suite, only=only, long=suite == "fuzz",
+                      CORONET_TEST_QUICK="0" if session.full else "1")
+
+
+def run_asan_slow(session):
+    """The C tests that the suite asan leaves out."""
+    sanitize(session, "asan-slow", ("unit", "model", "sim", "integration"), SLOW_UNDER_ASAN)
+
+
+def run_asan(session):
+    """The C tests and a sample of the swarm; with --full, real daemons too."""
+    sanitize(session, "asan", ("unit", "model", "fuzz", "sim", "integration"), QUICK_UNDER_ASAN)
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",
@@ -235,8 +261,10 @@ SUITES = {suite.name: suite for suite in (
     Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
-    Suite("tidy", "slow", "the linters and the type checker on new files", ("lint",), run_tidy),
-    Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault"),
+    Suite("tidy", "slow", "clang-format; the linters and the type checker on new files", ("lint",),
+          run_tidy),
+    Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault", (),
+          deferred("swarm")),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),
     Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
@@ -249,7 +277,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",
           CLUSTER),
     Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
-    Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
+    Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER, deferred("dpdk")),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",
           (*CLUSTER, "monitoring"), run_monitoring),
@@ -257,10 +285,13 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("headers", "nightly", "each header compiles alone", (), deferred("headers")),
     Suite("mutants", "nightly", "the simulator must find deliberate protocol faults"),
     Suite("spin", "nightly", "Promela models of replicas and leases", ("spin",)),
     Suite("fuzz", "nightly", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),
+    Suite("asan-slow", "nightly", "the C tests that take longest under AddressSanitizer", (),
+          run_asan_slow),
     Suite("parity", "nightly", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
           (*CLUSTER, "parity")),
     Suite("quickstart", "nightly", "./quickstart as an ordinary user; with --full also as root",

@@ -59,7 +59,8 @@ struct coronet_replica_status {
 	uint64_t refused;  /**< messages of other members that were malformed or out of place */
 	/**
 	 * How often this replica saw the history go on from a state that is older than the latest,
-	 * or of unknown origin. Acknowledged writes may have been lost.
+	 * or of unknown origin. Acknowledged writes may have been lost. One failure can count
+	 * more than once.
 	 */
 	uint64_t rollbacks;
 	uint32_t reason; /**< enum coronet_replica_reason */

@@ -187,6 +187,8 @@ def no_sync(args):
         g.start()
         g.whole()
         verdict = g.verdict()
+        for console in g.running.values():
+            expect(console.status()["rollbacks"] == "0", "a loss is reported without a cause")
         g.power_failure(*g.nodes)
         with open(g.witness, "r+b") as f:
             f.truncate(0)
@@ -195,8 +197,9 @@ def no_sync(args):
         g.waits(1, ledger.FORGOTTEN)
         g.start(3)
         g.whole()
+        # Each election counts until most replicas have caught up, and node 3's start may call two.
         for console in g.running.values():
-            expect(console.status()["rollbacks"] == "1", "the possible loss is not reported")
+            expect(console.status()["rollbacks"] != "0", "the possible loss is not reported")
         return verdict
 
 

@@ -20,7 +20,7 @@ jobs:
     uses: ./.github/workflows/run.yml
     with:
       name: seeds
-      command: tests/run --full --suite seeds
+      command: tests/run --full --suite seeds --suite swarm
       minutes: 180
   fuzz:
     uses: ./.github/workflows/run.yml
@@ -44,7 +44,7 @@ jobs:
       matrix:
         # A job may take six hours. el9 is left out: it needs micromamba, which Debian 12 lacks.
         suites:
-          - lint unit model sim integration tidy headers spin
+          - lint unit model sim integration tidy analyzer headers spin
           - swarm mutants large
           - asan asan-slow tsan
           - hostile faults diagnosis dpdk system monitoring browser

@@ -33,6 +33,7 @@ FIXTURES = "tests/lint/bad/"
 # Most of clang-tidy's time goes to the few functions that exhaust the static analyzer's limit of
 # 225,000 steps.
 SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
+NO_ANALYSIS = ["--checks=-clang-analyzer-*"]
 
 
 def tree_files(root):
@@ -109,8 +110,9 @@ def commands(args, files):
         if kind == "c" and "clang-tidy" in args.linter:
             flags = flags or CompileFlags(args.root, args.build)
             # A new header is checked as a file of its own, an old one not at all.
-            yield "clang-tidy", path, ["--quiet", "--header-filter=^$", path, "--", *flags.of(path),
-                                       *(SHORT_ANALYSIS if args.short else ())]
+            yield "clang-tidy", path, ["--quiet", "--header-filter=^$",
+                                       *(NO_ANALYSIS if args.no_analyzer else ()), path, "--",
+                                       *flags.of(path), *(SHORT_ANALYSIS if args.short else ())]
         if kind == "python" and "flake8" in args.linter:
             yield "flake8", path, [path]
         if kind == "python" and "mypy" in args.linter and not path.startswith("tests/"):
@@ -155,6 +157,7 @@ def options():
     parser.add_argument("--linter", action="append", choices=LINTERS, help="run only this one")
     parser.add_argument("--short", action="store_true",
                         help="limit the static analyzer to 5,000 steps for each function")
+    parser.add_argument("--no-analyzer", action="store_true", help="leave the static analyzer out")
     parser.add_argument("--record-moves", action="store_true",
                         help="add the renames that git detects to exempt.txt, and exit")
     args = parser.parse_args()

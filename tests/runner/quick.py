@@ -39,8 +39,8 @@ def changed_files(root=ROOT):
 
 def lint_names(changed):
     """A pattern for the meson tests of the suite lint that these changes need."""
-    left_out = [suites.DEFERRED_NAMES, *(names for names, folders in ONLY_AFTER.items()
-                                         if not any(path.startswith(folders) for path in changed))]
+    left_out = [*suites.DEFERRED, *(names for names, folders in ONLY_AFTER.items()
+                                    if not any(path.startswith(folders) for path in changed))]
     return re.compile(f"^(?!({'|'.join(left_out)})$)")
 
 

@@ -14,12 +14,12 @@ from session import When
 
 SYSTEMS = os.path.join(ROOT, "tests", "systems")
 
-# Meson tests that would take the default tier past its 10 minutes. For each suite that runs some
-# instead: their meson suite, and their names.
-DEFERRED = {"tidy": ("lint", "lint_format"), "headers": ("lint", "lint_headers"),
-            "dpdk": ("unit", "dpdk_cards"), "swarm": ("sim", "sim_failover|sim_scale")}
-DEFERRED_NAMES = "|".join(names for _, names in DEFERRED.values())
-NOT_DEFERRED = re.compile(f"^(?!({DEFERRED_NAMES})$)")
+# Meson tests that would take the default tier past its 10 minutes: (their meson suite, the suite
+# that runs them instead).
+DEFERRED = {"lint_format": ("lint", "tidy"), "lint_headers": ("lint", "headers"),
+            "dpdk_cards": ("unit", "dpdk"), "sim_failover": ("unit", "swarm"),
+            "sim_scale": ("sim", "swarm")}
+NOT_DEFERRED = re.compile(f"^(?!({'|'.join(DEFERRED)})$)")
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
@@ -62,8 +62,11 @@ def meson_suite(name):
 
 def deferred(name):
     """A step that runs the meson tests that are deferred to this suite."""
-    origin, names = DEFERRED[name]
-    return lambda session: session.meson(name, GCC, origin, only=re.compile(f"^({names})$"))
+    def step(session):
+        for test, (origin, suite) in DEFERRED.items():
+            if suite == name:
+                session.meson(name, GCC, origin, only=re.compile(f"^{test}$"))
+    return step
 
 
 def run_swarm(session, build, seeds):
@@ -82,14 +85,25 @@ def run_sim(session):
     run_swarm(session, GCC, 100)
 
 
-def run_tidy(session):
+def lint_new_files(session, suite, *options):
     """Minutes of CPU time without a timeout that matters, so it runs in the background."""
-    deferred("tidy")(session)
-    path = session.require("tidy", GCC, "tidy_new_files")
+    path = session.require(suite, GCC, "tidy_new_files")
     if path is not None:
-        session.check("tidy", GCC, "tidy_new_files",
-                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path,
-                       *(() if session.full else ("--short",))], When.SPARE)
+        session.check(suite, GCC, "tidy_new_files",
+                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path, *options],
+                      When.SPARE)
+
+
+def run_tidy(session):
+    """All linters but clang-tidy's static analyzer."""
+    deferred("tidy")(session)
+    lint_new_files(session, "tidy", "--no-analyzer")
+
+
+def run_analyzer(session):
+    """clang-tidy with its static analyzer."""
+    lint_new_files(session, "analyzer", "--linter", "clang-tidy",
+                   *(() if session.full else ("--short",)))
 
 
 def run_fuzz(session):
@@ -263,7 +277,7 @@ SUITES = {suite.name: suite for suite in (
           CLUSTER, meson_suite("integration")),
     Suite("tidy", "slow", "clang-format; the linters and the type checker on new files", ("lint",),
           run_tidy),
-    Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault", (),
+    Suite("swarm", "slow", "simulated clusters; with --full they must cover every fault", (),
           deferred("swarm")),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),
@@ -285,6 +299,7 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("analyzer", "nightly", "clang's static analyzer on new files", ("lint",), run_analyzer),
     Suite("headers", "nightly", "each header compiles alone", (), deferred("headers")),
     Suite("mutants", "nightly", "the simulator must find deliberate protocol faults"),
     Suite("spin", "nightly", "Promela models of replicas and leases", ("spin",)),

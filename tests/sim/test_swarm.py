@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whole clusters in virtual time: many seeds with what they must have been through, every seed that
-once showed a fault (regress.txt), and that a seed is one run: the same output each time.
+"""Whole clusters in virtual time: many seeds, which with --full must cover every fault; every seed
+that once showed a fault (regress.txt); and that a seed is one run: the same output each time.
 
 Called by tests/run and by people: tests/sim/test_swarm.py --build DIR [--full] [--seeds N]
 """
@@ -15,8 +15,10 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SKIPPED = 77
-# 1,000 and 10,000 clusters of 3 to 9 nodes at least: one seed in a hundred is a larger one.
-SEEDS_CI, SEEDS_FULL = 1030, 10200
+# The long form has 10,000 clusters of 3 to 9 nodes at least: one seed in a hundred is a larger one.
+SEEDS_CI, SEEDS_FULL = 300, 10200
+# Fewer seeds than this may miss a rare fault.
+SEEDS_COVERING = 1030
 REPLAYED = (3, 17, 166)  # runs that are had twice; safety, corrupt, corrupt
 JOBS = 2
 
@@ -35,8 +37,9 @@ def processor_time():
 
 
 def swarm(sim, seeds):
-    """No seed fails, and nothing that the swarm asks for stays unseen."""
+    """No seed fails, and among enough of them nothing that the swarm asks for stays unseen."""
     command = [os.path.join(sim, "sim_swarm"), "--seeds", str(seeds), "--jobs", str(JOBS)]
+    command += ["--no-coverage"] * (seeds < SEEDS_COVERING)
     print("swarm:", " ".join(command[1:]), flush=True)
     before = processor_time()
     code, out = call(command)

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Rings of three nodes on soft RoCE, with multicast data; with --full also with data over
-connections, and each idle strategy: ordered load, the representative killed and back, a
-node paused, a link down and up, a partition and a merge. Clients get the configuration without a
-killed node with no timeout waited for. The kernel has nothing left of a daemon that has ended,
-killed or not. A node whose datagrams the device has stopped is heard again.
+"""Rings of three nodes on soft RoCE, with multicast data: ordered load, the representative killed
+and back, a link down and up. --full adds data over connections, each idle strategy, a paused node
+and a partition. Clients get the configuration without a killed node with no timeout waited for.
+The kernel has nothing left of a daemon that has ended, killed or not. A node whose datagrams the
+device has stopped is heard again.
 
 With --full, so is one whose address was taken away and came back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
@@ -102,8 +102,8 @@ def is_sanitized(path):
         return b"__asan_init" in f.read()
 
 
-def ring(g, build, data, idle, kills):
-    """The whole run with one way of sending data."""
+def ring(g, build, data, idle, kills, full=True):
+    """The whole run with one way of sending data. Without `full`, no pause and no partition."""
     before = resources(g)
     r = Ring(g, build, data, idle)
     said = []
@@ -115,11 +115,13 @@ def ring(g, build, data, idle, kills):
     time.sleep(4)
     show(g, r, said)
     took = [kill(g, r, node, before) for node in kills]
-    pause(g, r, 3)
+    if full:
+        pause(g, r, 3)
     port = ["ip", "link", "set", "b2"]
     cut(g, r, 3, port + ["down"], port + ["up"])
-    device = ["vmctl", "node", "1"]
-    cut(g, r, 2, device + ["down"], device + ["up"])
+    if full:
+        device = ["vmctl", "node", "1"]
+        cut(g, r, 2, device + ["down"], device + ["up"])
     text = r.verdict()
     r.stop()
     nothing_left(g, before, before)
@@ -440,7 +442,7 @@ def main():
             *[("mtus", lambda: mtus(g, args.build)),
               ("moved", lambda: moved(g, args.build)),
               ("unforwarded", lambda: unforwarded(g, args.build))] * args.full,
-            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills)),
+            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills, args.full)),
             *[("rc", lambda: ring(g, args.build, "rc", "block", kills))] * args.full]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
                for data, idle in more if args.full]

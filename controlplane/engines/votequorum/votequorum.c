@@ -64,7 +64,10 @@ void cn_vq_announce(struct cn_vq *e, uint32_t due)
 	}
 	if ((e->due & CN_VQ_DUE_SELF) != 0) {
 		w = self_info(e);
-		e->due &= cn_vq_send(e, &w) ? ~(uint32_t)CN_VQ_DUE_SELF : UINT32_MAX;
+		if (cn_vq_send(e, &w)) {
+			e->due &= ~(uint32_t)CN_VQ_DUE_SELF;
+			e->announced = w.flags;
+		}
 	}
 	if ((e->due & CN_VQ_DUE_DEVICE) != 0) {
 		w = device_info(e);
@@ -251,14 +254,14 @@ static void take_registration(struct cn_vq *e, uint32_t sender, const struct cn_
 /**
  * Own state has come back. If it was still waiting to be sent when the ring broke, it arrives after
  * the newer state that we sent before our barrier, and the others now believe the device's old
- * vote: sends it again. This ends, because state that is still true when it comes back is not sent
- * again.
+ * vote: sends it again, unless the present vote is under way behind it. A needless message could
+ * undo a change of expected votes that is under way too.
  */
-static void take_own_info(struct cn_vq *e, const struct cn_vq_wire *w)
+static void take_own_info(struct cn_vq *e)
 {
 	const uint32_t device = CN_VOTE_REGISTERED | CN_VOTE_ALIVE | CN_VOTE_CAST | CN_VOTE_MASTER;
 
-	if (!e->syncing && ((w->flags ^ cn_vote_self(&e->vote)->flags) & device) != 0) {
+	if (!e->syncing && ((e->announced ^ cn_vote_self(&e->vote)->flags) & device) != 0) {
 		cn_vq_announce(e, CN_VQ_DUE_SELF);
 	}
 }
@@ -287,7 +290,7 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 						       .flags = w.flags});
 		}
 		if (w.node == e->host->node && m->node == w.node) {
-			take_own_info(e, &w);
+			take_own_info(e);
 		}
 		if (m->node == w.node && (w.flags & CN_VOTE_EXTRA_INFO) == 0) {
 			cn_vq_extra_remove(e, w.node);

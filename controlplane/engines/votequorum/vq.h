@@ -36,6 +36,7 @@ struct cn_vq {
 	char device[CN_VQ_WIRE_NAME + 1]; /**< name; empty: none is known */
 	struct cn_client *registering;    /**< waits for its QDEVICE_REG; or NULL */
 	uint32_t due;                     /**< enum cn_vq_due: not sent yet, for lack of room */
+	uint32_t announced; /**< own flags as last sent, other than within a synchronisation */
 	cn_ns retry_at;
 	cn_ns device_at; /**< when the device counts as silent; CN_NEVER */
 	cn_ns window_at; /**< of last_man_standing; CN_NEVER */

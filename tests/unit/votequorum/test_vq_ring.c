@@ -244,12 +244,36 @@ static void device__votes_while_the_ring_breaks__its_last_vote_stands(void **sta
 	}
 }
 
+/** A node's state that was read before its change of expected votes would undo that change. */
+static void expected_votes__lowered_behind_two_votes_of_the_device__they_stand(void **state)
+{
+	struct cn_req_votequorum_set set = {.value = CLUSTER - 2};
+	struct cn_request r = {.type = CN_REQ_VOTEQUORUM_SETEXPECTED,
+		.body = (const void *)&set,
+		.len = sizeof set};
+
+	(void)state;
+	device(0, CN_REQ_VOTEQUORUM_POLL, 1);
+	deliver_all();
+	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
+	device(0, CN_REQ_VOTEQUORUM_POLL, 1);
+	assert_int_equal(engine->clients->request(nodes[0].e, &nodes[0].device, &r), CN_TAKE_DONE);
+	assert_int_equal(nodes[0].device.error, CN_CS_OK);
+	deliver_all();
+	for (uint32_t i = 0; i < NODES; i++) {
+		assert_int_equal(
+			cn_map_u32(nodes[i].host.keys, "runtime.coronet.votes.expected", 0),
+			set.value);
+	}
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		T(device__lets_one_node_win__both_are_quorate),
 		T(device__votes_while_the_ring_breaks__its_last_vote_stands),
+		T(expected_votes__lowered_behind_two_votes_of_the_device__they_stand),
 	};
 
 	return cmocka_run_group_tests_name("votequorum_ring", tests, NULL, NULL);

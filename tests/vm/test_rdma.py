@@ -442,7 +442,8 @@ def main():
             *[("mtus", lambda: mtus(g, args.build)),
               ("moved", lambda: moved(g, args.build)),
               ("unforwarded", lambda: unforwarded(g, args.build))] * args.full,
-            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills, args.full)),
+            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills,
+                                       args.full or sanitized)),
             *[("rc", lambda: ring(g, args.build, "rc", "block", kills))] * args.full]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
                for data, idle in more if args.full]

@@ -89,7 +89,8 @@ static int socket_for(struct cn_direct_sockets *s, const struct cn_direct_target
 	return fd;
 }
 
-/** @return most that the kernel charges to a socket for a burst [bytes] */
+/** @return most that the kernel charges to a socket for a burst [bytes]. A device without
+ * scatter-gather can exceed it with `segments`, since each is then copied to a buffer of its own */
 static uint32_t charge_of(const struct cn_burst *b, bool segments)
 {
 	uint32_t charge = 0;

@@ -199,6 +199,7 @@ struct cn_conf {
 	struct cn_conf_ipc ipc;
 	uint32_t sync_timeout_ms; /**< coronet.sync_timeout; 0: waited for without end */
 	bool crypto_gcm;          /**< coronet.crypto_gcm */
+	bool crypto_ipsec_mb;     /**< coronet.crypto_ipsec_mb */
 	struct cn_conf_dpdk dpdk;
 	struct cn_conf_rdma rdma;
 	uint32_t *uids, *gids; /**< [n_uids], [n_gids]: who may attach besides root */

@@ -234,6 +234,20 @@ def unused_key(args):
     expect(status == 0 and "crypto_gcm has no effect without a cipher" in said, said)
 
 
+def encryption_library(args):
+    """IPsec-MB is not used if the file says so, or if the C library finds AVX unusable."""
+    host = Host(args)
+    with open(f"{host.dir}/key", "wb") as f:
+        f.write(os.urandom(256))
+    for extra, env in (("coronet {\ncrypto_ipsec_mb: no\n}\n", {}),
+                       ("", {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F"})):
+        host.write(totem={"transport": "knet", "keyfile": f"{host.dir}/key", "secauth": "on"},
+                   extra=extra)
+        with host.daemon(**env):
+            vsrun.wait_for(lambda: "Encryption library:" in host.logged(), 60, host.logged)
+        expect("Encryption library: OpenSSL." in host.logged(), f"{extra}{env}: {host.logged()}")
+
+
 def escape_sequences(args):
     """Those in the names of nodes and of client processes do not reach a terminal."""
     host = Host(args)
@@ -290,6 +304,7 @@ def main():
         ("one refusal", one_refusal), ("unusable state", unusable_state),
         ("reload", reload_refuses), ("addresses", addresses), ("DSCP", dscp),
         ("state directory", state_directory), ("unused key", unused_key),
+        ("encryption library", encryption_library),
         ("escape sequences", escape_sequences), ("name", name_and_pid_file)])
 
 

@@ -143,6 +143,7 @@ int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t, char
 	key->cipher = index_of(ciphers, CN_ARRAY_LEN(ciphers), c->totem.crypto_cipher);
 	key->hash = index_of(hashes, CN_ARRAY_LEN(hashes), c->totem.crypto_hash);
 	key->gcm = c->crypto_gcm;
+	key->ipsec_mb = c->crypto_ipsec_mb;
 	if (key->hash != CN_HASH_NONE) {
 		rc = path == NULL && text != NULL ? from_text(text->secret, key, errbuf, errlen)
 						  : from_file(path != NULL ? path : CN_CONF_KEYFILE,

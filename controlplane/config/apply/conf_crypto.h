@@ -17,6 +17,7 @@ struct cn_conf_key {
 	enum cn_crypto_cipher cipher;
 	enum cn_crypto_hash hash; /**< CN_HASH_NONE: traffic is clear, and there are no bytes */
 	bool gcm;                 /**< coronet.crypto_gcm */
+	bool ipsec_mb;            /**< coronet.crypto_ipsec_mb */
 	uint32_t len;
 	uint8_t bytes[CN_CRYPTO_KEY_MAX];
 };

@@ -515,6 +515,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"between nodes that both set this (knet, rdma). Needs "
 			"`totem.crypto_cipher`, which gives the key length and serves all other "
 			"nodes."},
+	{"coronet.crypto_ipsec_mb", BOOL(NO_YES), RESTART, CONF(crypto_ipsec_mb), .deflt = "yes",
+		.help = "Uses the library [IPsec-MB](../security.md#ipsec-mb) where it is "
+			"installed and can run. With `no` it is not loaded, and OpenSSL does all "
+			"encryption."},
 	{"coronet.**", STR, RESTART, FLAGS(KEPT), .help = "Reserved."},
 	/* Parts that come later. */
 	{"resources.watchdog_device", STR, RESTART, .deflt_doc = "no watchdog",

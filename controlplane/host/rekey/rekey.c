@@ -27,7 +27,8 @@ static int pair_alloc(const struct cn_conf_key *key, struct cn_rekey_pair *ret)
 	int rc = 0;
 
 	if (key->hash != CN_HASH_NONE) {
-		rc = cn_crypto_key_alloc(key->cipher, key->hash, key->bytes, key->len, &pair.data);
+		rc = (key->ipsec_mb ? cn_crypto_key_alloc : cn_crypto_key_alloc_openssl)(
+			key->cipher, key->hash, key->bytes, key->len, &pair.data);
 	}
 	if (pair.data != NULL) {
 		rc = cn_crypto_key_alloc_openssl(

@@ -14,6 +14,7 @@
 #include <openssl/crypto.h>
 #include <stdalign.h>
 #include <stdio.h>
+#include <sys/platform/x86.h>
 
 /** Without SAFE_DATA the library leaves keys on the stack, and so in core dumps. */
 #define FEATURES_NEEDED (IMB_CPUFLAGS_AVX2 | IMB_FEATURE_SAFE_DATA)
@@ -44,12 +45,22 @@ struct cn_ipsec_mb {
 /** The function of that name in the library, with the type that its header declares. */
 #define FUNCTION(library, name) ((__typeof__(name) *)dlsym(library, #name))
 
-/** The layouts of the manager and of a job change between minor versions under one soname. */
+/**
+ * The library chooses its instructions by CPUID alone. That also lists those whose registers the
+ * kernel has turned off, and these end the process with SIGILL. So the C library, which reads XCR0
+ * too, decides whether IPsec-MB is loaded, and in start_manager() whether it may use AVX-512.
+ *
+ * The layouts of the manager and of a job change between minor versions under one soname, so
+ * another version than the header's is not used.
+ */
 static void *load(void)
 {
 	char soname[32];
 	void *library;
 
+	if (!CPU_FEATURE_ACTIVE(AVX2)) {
+		return NULL;
+	}
 	(void)snprintf(soname, sizeof soname, "libIPSec_MB.so.%d", IMB_VERSION_NUM >> 16);
 	library = dlopen(soname, RTLD_NOW | RTLD_LOCAL);
 	if (library != NULL &&
@@ -70,7 +81,11 @@ static bool start_manager(struct cn_ipsec_mb *mb)
 	if (m == NULL) {
 		return false;
 	}
-	FUNCTION(mb->library, init_mb_mgr_auto)(m, NULL);
+	if (CPU_FEATURE_ACTIVE(AVX512F)) {
+		FUNCTION(mb->library, init_mb_mgr_auto)(m, NULL);
+	} else {
+		FUNCTION(mb->library, init_mb_mgr_avx2)(m);
+	}
 	return m->imb_errno == 0 && (m->features & FEATURES_NEEDED) == FEATURES_NEEDED;
 }
 

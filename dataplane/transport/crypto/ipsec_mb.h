@@ -26,7 +26,7 @@ struct cn_ipsec_mb_gcm;
  * @param key_len of AES [bytes]: 16, 24 or 32; 0: only HMAC is used
  * @param cbc_key [key_len] not kept
  * @return NULL: the library is missing, is of another version than the build's header, or does not
- *   support this CPU; or there is no memory
+ *   support this CPU; the kernel has turned AVX off; or there is no memory
  * @role control
  */
 struct cn_ipsec_mb *cn_ipsec_mb_open(uint32_t key_len, const uint8_t *cbc_key);

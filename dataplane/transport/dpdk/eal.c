@@ -27,10 +27,16 @@
 #include <rte_errno.h>
 
 /** Arguments at most, and bytes of one. */
-#define ARGS_MAX (12u + CN_DPDK_PORTS)
+#define ARGS_MAX (13u + CN_DPDK_PORTS)
 #define ARG_LEN  576u
 /** Hugepages that the advice adds for the daemon's other buffers [MiB]. */
 #define HUGE_SPARE 128u
+
+#ifdef __x86_64__
+#define LACKS_AVX2 (!__builtin_cpu_supports("avx2"))
+#else
+#define LACKS_AVX2 false
+#endif
 
 #define ONLINE "/sys/devices/system/cpu/online"
 
@@ -183,6 +189,10 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 	} else {
 		add(a, "--in-memory");
 		add(a, "--single-file-segments"); /* virtio-user passes its memory on */
+	}
+	/* Drivers choose by CPUID alone, and die of SIGILL where the kernel has turned AVX off. */
+	if (LACKS_AVX2) {
+		add(a, "--force-max-simd-bitwidth=128");
 	}
 	if (!conf->telemetry) {
 		add(a, "--no-telemetry");

@@ -12,6 +12,10 @@ test('crypto_gcm', executable('test_gcm', 'test_gcm.c',
 test('crypto_secret', executable('test_secret', 'test_secret.c',
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
 if has_ipsec_mb
-  test('crypto_ipsec_mb', executable('test_ipsec_mb', 'test_ipsec_mb.c',
-    dependencies: [dep_unit, dep_crypto]), suite: 'unit')
+  test_ipsec_mb = executable('test_ipsec_mb', 'test_ipsec_mb.c',
+    dependencies: [dep_unit, dep_crypto])
+  test('crypto_ipsec_mb', test_ipsec_mb, suite: 'unit')
+  # As where the kernel has turned AVX-512 off, and left AVX2 on.
+  test('crypto_ipsec_mb_avx2', test_ipsec_mb, env: {'GLIBC_TUNABLES': 'glibc.cpu.hwcaps=-AVX512F'},
+    suite: 'unit')
 endif

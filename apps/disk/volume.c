@@ -17,10 +17,13 @@
 #include <unistd.h>
 
 #define ZEROS_LEN 65536u
+/** The largest block of any device, to which a direct read is aligned [bytes]. */
+#define DIRECT_ALIGN 65536u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 
 static int dir_fd, volume_fd;
+static int direct_fd = -1; /**< the volume again, for reads that bypass the page cache */
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
@@ -55,6 +58,41 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 	return (size_t)n == len;
 }
 
+/** Where the file system has no direct I/O, cn_volume_read_medium() relies on its eviction. */
+static void open_direct(void)
+{
+	const char *name = is_device() ? cn_settings.device : "volume";
+	const int from = is_device() ? AT_FDCWD : dir_fd;
+
+	if (direct_fd >= 0) {
+		(void)close(direct_fd);
+	}
+	direct_fd = openat(from, name, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	cn_disk_require(direct_fd >= 0 || errno == EINVAL, "open the volume");
+}
+
+/**
+ * The kernel writes the range's dirty pages before a direct read, so the result has every write.
+ * The eviction is for file systems that refuse direct I/O, or serve it from the cache all the same.
+ */
+const void *cn_volume_read_medium(size_t len, uint64_t offset)
+{
+	static uint8_t space[CN_MEDIUM_READ_MAX + 2 * DIRECT_ALIGN];
+	uint8_t *buf = space + -(uintptr_t)space % DIRECT_ALIGN;
+	const size_t skip = offset % DIRECT_ALIGN;
+	const size_t span = (skip + len + DIRECT_ALIGN - 1) / DIRECT_ALIGN * DIRECT_ALIGN;
+	const off_t from = (off_t)place_of(offset - skip);
+	ssize_t n;
+
+	(void)posix_fadvise(volume_fd, from, (off_t)span, POSIX_FADV_DONTNEED); /* only advice */
+	n = direct_fd >= 0 ? pread(direct_fd, buf, span, from) : -1;
+	if (direct_fd < 0 || (n < 0 && errno == EINVAL)) {
+		n = pread(volume_fd, buf, span, from);
+	}
+	errno = n < 0 ? errno : ENODATA;
+	return n >= (ssize_t)(skip + len) ? buf + skip : NULL;
+}
+
 /** A device shows no holes. */
 uint64_t cn_volume_next_data(uint64_t offset, uint64_t end)
 {
@@ -67,15 +105,28 @@ uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end)
 	return is_device() ? end : cn_disk_seek(volume_fd, offset, SEEK_HOLE, end);
 }
 
-/** Moves *offset to the next piece that is not all zeros. @return its length; 0: there is none */
-static size_t find_nonzero(uint64_t *offset, uint64_t end)
+static void write_zeros(uint64_t offset, uint64_t end)
 {
-	static uint8_t piece[ZEROS_LEN];
+	static uint8_t zeros[ZEROS_LEN];
 
+	for (; offset < end; offset += ZEROS_LEN) {
+		write_all(zeros, cn_disk_min(end - offset, ZEROS_LEN), offset);
+	}
+}
+
+/**
+ * Moves *offset to the next stretch that is not all zeros on the medium, and sets *ret to it.
+ *
+ * @return its length; 0: there is none
+ */
+static size_t find_nonzero(uint64_t *offset, uint64_t end, const uint8_t **ret)
+{
 	while (*offset < end && (*offset = cn_volume_next_data(*offset, end)) < end) {
-		const size_t len = end - *offset < ZEROS_LEN ? end - *offset : ZEROS_LEN;
+		const size_t len = cn_disk_min(end - *offset, CN_MEDIUM_READ_MAX);
 
-		if (!cn_volume_read(piece, len, *offset) || !cn_disk_is_zero(piece, len)) {
+		*ret = cn_volume_read_medium(len, *offset);
+		cn_disk_require(*ret != NULL, "read the volume");
+		if (!cn_disk_is_zero(*ret, len)) {
 			return len;
 		}
 		*offset += len;
@@ -83,30 +134,47 @@ static size_t find_nonzero(uint64_t *offset, uint64_t end)
 	return 0;
 }
 
+/** Leaves out what is zero already, so that a thin device or a sparse file does not fill up. */
 static void overwrite_nonzero(uint64_t offset, uint64_t end)
 {
-	static uint8_t zeros[ZEROS_LEN];
+	const uint8_t *data;
 
-	for (size_t n; (n = find_nonzero(&offset, end)) != 0; offset += n) {
-		write_all(zeros, n, offset);
+	for (size_t len; (len = find_nonzero(&offset, end, &data)) != 0; offset += len) {
+		for (size_t at = 0; at < len; at += ZEROS_LEN) {
+			const size_t n = cn_disk_min(len - at, ZEROS_LEN);
+
+			if (!cn_disk_is_zero(data + at, n)) {
+				write_zeros(offset + at, offset + at + n);
+			}
+		}
 	}
 }
 
-/** @param mode of fallocate(), which leaves zeros */
+/**
+ * After a refused fallocate(), the page cache does not show what the medium has. Linux first zeroes
+ * the range in the cache, without marking it dirty, and only then finds that the device cannot
+ * write zeros. So the fallback asks the medium what is left to overwrite. If it asked the cache, it
+ * would write nothing, and the old bytes would return once the page is evicted.
+ *
+ * @param mode of fallocate(), which leaves zeros
+ */
 static void erase(uint64_t offset, uint64_t len, int mode)
 {
 	const uint64_t unit = is_device() ? cn_device_block_len() : 1;
 	const uint64_t from = (offset + unit - 1) / unit * unit;
 	const uint64_t to = (offset + len) / unit * unit;
 
-	if (from < to && fallocate(volume_fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)place_of(from),
-				 (off_t)(to - from)) == 0) {
-		overwrite_nonzero(offset, from);
-		overwrite_nonzero(to, offset + len);
+	if (from >= to) {
+		write_zeros(offset, offset + len);
 		return;
 	}
-	cn_disk_require(from >= to || errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
-	overwrite_nonzero(offset, offset + len);
+	if (fallocate(volume_fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)place_of(from),
+		    (off_t)(to - from)) != 0) {
+		cn_disk_require(errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
+		overwrite_nonzero(from, to);
+	}
+	write_zeros(offset, from);
+	write_zeros(to, offset + len);
 }
 
 static void punch_hole(uint64_t offset, uint64_t len)
@@ -291,6 +359,7 @@ void cn_volume_set_aside(void)
 	fd = open_in_dir("volume");
 	cn_disk_require(dup3(fd, volume_fd, O_CLOEXEC) >= 0 && close(fd) == 0 && fsync(dir_fd) == 0,
 		"create the volume");
+	open_direct();
 	pthread_mutex_unlock(&name_lock);
 }
 
@@ -358,6 +427,7 @@ static enum cn_volume_origin resume_device(struct cn_index *index)
 
 enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 {
+	const uint8_t *data;
 	uint64_t offset = 0;
 	uint64_t len;
 
@@ -368,6 +438,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 	}
 	*ret = cn_index_open(dir_fd);
 	len = open_volume();
+	open_direct();
 	cn_disk_require(fsync(dir_fd) == 0, "open the volume");
 	/* Without its log, the node may be filled from another history. */
 	if (len != 0 && ret->form != CN_INDEX_EMPTY && is_device() &&
@@ -385,7 +456,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 		return CN_VOLUME_CHECKPOINTED;
 	}
 	*ret = (struct cn_index){.form = ret->form};
-	if (ret->form == CN_INDEX_EMPTY && find_nonzero(&offset, len) != 0) {
+	if (ret->form == CN_INDEX_EMPTY && find_nonzero(&offset, len, &data) != 0) {
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}

@@ -9,6 +9,9 @@
 
 #include "apps/disk/index.h"
 
+/** The most that cn_volume_read_medium() reads at once [bytes]. */
+#define CN_MEDIUM_READ_MAX (1u << 20)
+
 /** What a start has found in the volume. */
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,
@@ -49,6 +52,14 @@ void cn_volume_apply(const struct cn_record *record);
 
 /** @return false if the volume ends before, as it may during a restore @role any */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);
+
+/**
+ * Reads behind the page cache: what the volume would have after a sync and a reboot.
+ *
+ * @return valid until the next call or record; NULL, with errno, if it fails or the volume ends
+ * @role owner
+ */
+const void *cn_volume_read_medium(size_t len, uint64_t offset);
 
 /** @return where data begins from `offset` on, or else `end` @role any */
 uint64_t cn_volume_next_data(uint64_t offset, uint64_t end);

@@ -105,9 +105,9 @@ def on_dpdk(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [("udpu", rotation)]
+    parts = [("udpu", rotation), ("dpdk with hugepages", on_dpdk)]
     if args.full:
-        parts += [("java", java), ("dpdk with hugepages", on_dpdk)]
+        parts += [("java", java)]
     vsrun.parts(args, parts)
 
 

@@ -3,7 +3,7 @@
 """Direct datagrams on real daemons: on each transport, while the ring stands still, and beside
 receivers that are slow.
 
---full adds DPDK, AF_XDP, hugepages, a slow destination and a slow reader.
+--full adds multicast, IPv6, Corosync, a slow destination and a slow reader.
 """
 
 import functools
@@ -177,20 +177,20 @@ def main():
     parts = [("udpu", part(transport, form="udpu")),
              ("knet with a key", part(transport, form=KEYED)),
              ("the ring stands still", ring_stands_still), ("embedded", embedded),
-             ("slow link on udpu", part(slow_link, form="udpu"))]
+             ("slow link on udpu", part(slow_link, form="udpu")),
+             ("dpdk", part(transport, form="udpu", first=netns.CoronetDpdk)),
+             ("knet on dpdk", part(transport, form=Knet(crypto="openssl"),
+                                   first=netns.CoronetDpdk)),
+             ("af_xdp", part(transport, form="udpu", first=netns.CoronetXdp)),
+             ("hugepages", lambda a: transport(a, "udpu", **hugepage_settings())),
+             ("slow link on dpdk", part(slow_link, form="udpu", first=netns.CoronetDpdk)),
+             ("slow link on knet on dpdk", part(slow_link, form=Knet(crypto="openssl"),
+                                                first=netns.CoronetDpdk))]
     if args.full:
         parts += [("multicast", part(transport, form="udp")),
                   ("IPv6", part(transport, form="udpu", family=6)),
-                  ("dpdk", part(transport, form="udpu", first=netns.CoronetDpdk)),
-                  ("knet on dpdk", part(transport, form=Knet(crypto="openssl"),
-                                        first=netns.CoronetDpdk)),
-                  ("af_xdp", part(transport, form="udpu", first=netns.CoronetXdp)),
-                  ("hugepages", lambda a: transport(a, "udpu", **hugepage_settings())),
                   ("slow reader", slow_reader),
                   ("slow link on knet", part(slow_link, form=KEYED)),
-                  ("slow link on dpdk", part(slow_link, form="udpu", first=netns.CoronetDpdk)),
-                  ("slow link on knet on dpdk", part(slow_link, form=Knet(crypto="openssl"),
-                                                     first=netns.CoronetDpdk)),
                   ("slow destination on udpu", part(slow_destination, form="udpu")),
                   ("slow destination on knet",
                    part(slow_destination, form=Knet(crypto="openssl"))),

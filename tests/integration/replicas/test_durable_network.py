@@ -93,11 +93,11 @@ def main():
         lossy = drop("output", 'oifname "eth0" numgen random mod 100 < 60', 3)
         named += [("no datagrams, anywhere", functools.partial(falls_back, [1, 2, 3])),
                   ("two links, one lossy", functools.partial(stays_direct, netns.Knet(2), lossy))]
-        # The kernel's filters do not see these daemons' packets.
-        named += [(f"{kind.name}, {name}",
-                   functools.partial(stays_direct, FORMS["knet"], FAULTS[name], kind=kind))
-                  for kind in (netns.CoronetDpdk, netns.CoronetXdp)
-                  for name in ("a switch drops long packets", "loss")]
+    # The kernel's filters do not see these daemons' packets.
+    named += [(f"{kind.name}, {name}",
+               functools.partial(stays_direct, FORMS["knet"], FAULTS[name], kind=kind))
+              for kind in (netns.CoronetDpdk, netns.CoronetXdp)
+              for name in ("a switch drops long packets", "loss")]
     vsrun.parts(args, named)
 
 

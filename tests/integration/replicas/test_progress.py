@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What a group offers to durable replicas, on real daemons: progress records outside the order,
 the boundaries of configurations, a member that slows nobody, and joining again.
-
---full adds DPDK.
 """
 
 import functools
@@ -144,9 +142,7 @@ def embedded(args):
 def main():
     args = vsrun.arguments(__doc__)
     forms = [("udpu", "udpu", False), ("multicast", "udp", False),
-             ("knet with a key", Knet(links=2, crypto="openssl"), False)]
-    if args.full:
-        forms.append(("dpdk", "udpu", True))
+             ("knet with a key", Knet(links=2, crypto="openssl"), False), ("dpdk", "udpu", True)]
     vsrun.parts(args, [
         *((name, functools.partial(transport, form=form, dpdk=dpdk)) for name, form, dpdk in forms),
         ("loss and late joiners", loss_and_late_joiner), ("boundaries", boundaries),

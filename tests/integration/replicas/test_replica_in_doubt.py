@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A replica with other rules, or with a slow snapshot, harms neither its peers nor a backup.
-tests/unit/durable/test_service_fitness.c has more variants, in virtual time. With --full, also on
-DPDK with hugepages."""
+tests/unit/durable/test_service_fitness.c has more variants, in virtual time. --full adds the
+slow snapshot."""
 
 import shutil
 
@@ -97,9 +97,9 @@ def slow_snapshot(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    full = [("a slow snapshot", slow_snapshot),
-            ("dpdk", lambda a: other_timers(a, **dpdk_on_hugepages(a)))]
+    full = [("a slow snapshot", slow_snapshot)]
     vsrun.parts(args, [("other timers", other_timers), ("gives no state", gives_no_state),
+                       ("dpdk", lambda a: other_timers(a, **dpdk_on_hugepages(a))),
                        *full * args.full])
 
 

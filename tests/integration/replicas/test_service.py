@@ -157,14 +157,15 @@ def planted_faults(_args):
 
 def main():
     args = vsrun.arguments(__doc__)
+    plan = ALL if args.full else [(kill, 1), (cut_off, 1), (kill_hosts, 3)]
     parts = [("planted faults", planted_faults),
              ("udpu", lambda a: rounds(a, ALL[:5], 200)),
-             ("own state", lambda a: rounds(a, ALL[-2:], 40, options={"own": 1}))]
+             ("own state", lambda a: rounds(a, ALL[-2:], 40, options={"own": 1})),
+             ("af_xdp", lambda a: rounds(a, plan, 12, kind=netns.CoronetXdp.of_build(a.build))),
+             ("dpdk", lambda a: rounds(a, plan, 12, kind=netns.CoronetDpdk.of_build(a.build))),
+             ("hugepages", lambda a: rounds(a, plan, 12, **hugepage_settings()))]
     if args.full:
-        parts += [("embedded", lambda a: rounds(a, ALL, 12, embedded=(1, 2))),
-                  ("af_xdp", lambda a: rounds(a, ALL, 12, kind=netns.CoronetXdp.of_build(a.build))),
-                  ("dpdk", lambda a: rounds(a, ALL, 12, kind=netns.CoronetDpdk.of_build(a.build))),
-                  ("hugepages", lambda a: rounds(a, ALL, 12, **hugepage_settings()))]
+        parts += [("embedded", lambda a: rounds(a, ALL, 12, embedded=(1, 2)))]
     vsrun.parts(args, parts)
 
 

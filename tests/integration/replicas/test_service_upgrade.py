@@ -3,7 +3,7 @@
 """A service under load gets new rules, node by node: with a version, and without one.
 
 chain_check.py judges the history. It has the rules of each version, so a replay, a reply or a
-follower that has a write with the wrong version fails. With --full, also on DPDK with hugepages.
+follower that has a write with the wrong version fails. One part runs on DPDK with hugepages.
 """
 
 import json
@@ -228,9 +228,9 @@ def on_dpdk(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [("with versions", with_versions), ("without versions", without_versions)]
-    full = [("behind a snapshot", halts_behind_a_snapshot), ("own state", own_state),
-            ("dpdk", on_dpdk)]
+    parts = [("with versions", with_versions), ("without versions", without_versions),
+             ("dpdk", on_dpdk)]
+    full = [("behind a snapshot", halts_behind_a_snapshot), ("own state", own_state)]
     vsrun.parts(args, parts + full * args.full)
 
 

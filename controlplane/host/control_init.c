@@ -288,6 +288,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_server_close(c->server);
 	cn_planes_close(&c->planes);
 	cn_rekey_fini(&c->rekey);
+	cn_conf_key_free(c->key_from_pipe);
 	cn_reload_fini(&c->reload);
 	cn_control_keys_close(c);
 	cn_planes_page_close(&c->status);

@@ -95,6 +95,8 @@ struct cn_control {
 	struct cn_watcher watcher;
 	struct cn_notice_socket notices;
 	struct cn_rekey rekey;
+	struct cn_conf_key
+		*key_from_pipe; /**< for reloads; NULL unless the start has read a pipe */
 	struct cn_reload reload;
 	struct cn_precheck precheck;
 	struct cn_quorum_rule quorum_rule; /**< as the failure detector was last told */

@@ -53,8 +53,9 @@ int cn_control_rekey_load(void *env, const struct cn_conf *conf, const struct cn
 	char *errbuf, size_t errlen)
 {
 	struct cn_control *c = env;
+	const struct cn_conf_key_reading reading = {c->rekey.ring == NULL, c->key_from_pipe};
 	struct cn_conf_key *key;
-	int rc = cn_conf_key_read(conf, tree, errbuf, errlen, &key);
+	int rc = cn_conf_key_read(conf, tree, &reading, errbuf, errlen, &key);
 
 	if (rc != 0) {
 		return rc;
@@ -67,7 +68,11 @@ int cn_control_rekey_load(void *env, const struct cn_conf *conf, const struct cn
 	} else {
 		rc = cn_rekey_offer(&c->rekey, key);
 	}
-	cn_conf_key_free(key);
+	if (reading.is_start && key->pipe != 0) {
+		c->key_from_pipe = key;
+	} else {
+		cn_conf_key_free(key);
+	}
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "crypto_cipher %s with crypto_hash %s: %s",
 			conf->totem.crypto_cipher, conf->totem.crypto_hash,

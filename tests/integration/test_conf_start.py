@@ -14,6 +14,7 @@ import tempfile
 import vsrun
 from checks import expect, expect_safe
 from conf_host import TWO, Host, judge
+from late_pipe import late_pipe
 
 VOTES = "quorum {\nprovider: corosync_votequorum\n%s\n}\n"
 DEVICE = "device {\nmodel: net\n%s\n}"
@@ -234,6 +235,23 @@ def unused_key(args):
     expect(status == 0 and "crypto_gcm has no effect without a cipher" in said, said)
 
 
+def piped_key(args):
+    """The start waits for the key. A check and a reload open no pipe."""
+    host = Host(args)
+    totem = {"transport": "knet", "secauth": "on"}
+    key = late_pipe(f"{host.dir}/key", os.urandom(128), os.urandom(128))
+    host.write(totem={**totem, "keyfile": key})
+    expect(host.run(*host.argv, "-t")[0] == 0, "-t refuses the pipe")
+    with host.daemon():
+        expect(host.run("corosync-cfgtool", "-R")[0] == 0, "a reload fails")
+        os.mkfifo(f"{host.dir}/unwritten")
+        host.write(totem={**totem, "keyfile": f"{host.dir}/unwritten"})
+        expect(host.run("corosync-cfgtool", "-R")[0] not in (0, None), "a reload takes a new pipe")
+        said = host.run("corosync-cmapctl", "-g", "config.reload_error_message")[1]
+        expect("only a start reads" in said, said)
+    expect("Key change" not in host.logged(), host.logged())
+
+
 def encryption_library(args):
     """IPsec-MB is not used if the file says so, or if the C library finds AVX unusable."""
     host = Host(args)
@@ -304,7 +322,7 @@ def main():
         ("one refusal", one_refusal), ("unusable state", unusable_state),
         ("reload", reload_refuses), ("addresses", addresses), ("DSCP", dscp),
         ("state directory", state_directory), ("unused key", unused_key),
-        ("encryption library", encryption_library),
+        ("encryption library", encryption_library), ("piped key", piped_key),
         ("escape sequences", escape_sequences), ("name", name_and_pid_file)])
 
 

@@ -445,9 +445,11 @@ int cn_mirror_run(const struct cn_replica_args *args, uint64_t log_len, uint32_t
 
 int cn_replica_cmd_mirror(const struct cn_replica_args *args)
 {
+	struct cn_replica_args kept = *args;
+
 	if (access(args->directory, F_OK) == 0 && !cn_replica_cmd_become_owner(args->directory)) {
 		return CN_CMD_FAILED;
 	}
 	(void)signal(SIGXFSZ, SIG_IGN); /* the write fails instead, and names its file */
-	return cn_mirror_run(args, LOG_LEN, 0);
+	return cn_replica_cmd_keep_pipes(&kept) ? cn_mirror_run(&kept, LOG_LEN, 0) : CN_CMD_FAILED;
 }

@@ -102,6 +102,14 @@ struct cn_replica_remote {
 CN_MUST_CHECK cs_error_t cn_replica_cmd_connect(
 	const struct cn_replica_args *args, struct cn_replica_remote *ret);
 
+/**
+ * Replaces the keys and certificates that are pipes by copies, which last as long as the process.
+ *
+ * @return false, after a message
+ * @role any
+ */
+CN_MUST_CHECK bool cn_replica_cmd_keep_pipes(struct cn_replica_args *args);
+
 /** After a poll: says once that all replicas have failed, and once that one is back. @role any */
 void cn_replica_cmd_report_outage(struct cn_replica_remote *remote);
 

@@ -6,6 +6,7 @@
 
 #include "dataplane/transport/crypto/secret.h"
 #include "rings/base/descriptor.h"
+#include "rings/base/pipe_read.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -72,33 +73,67 @@ static unsigned index_of(const char *const *names, size_t n, const char *name)
 }
 
 /* The rest of a longer file is ignored, as in Corosync. */
-static int read_bytes(int fd, struct cn_conf_key *key)
+static int read_bytes(int fd, bool may_wait, struct cn_conf_key *key)
 {
 	struct stat st;
-	ssize_t n = 1;
+	size_t len = 0;
+	int rc;
 
 	if (fstat(fd, &st) != 0) {
 		return -errno;
 	}
-	if (!S_ISREG(st.st_mode)) {
+	if (!S_ISREG(st.st_mode) && !(may_wait && S_ISFIFO(st.st_mode))) {
 		return -EINVAL;
 	}
-	while (n != 0 && key->len < sizeof(key->bytes)) {
-		n = read(fd, key->bytes + key->len, sizeof(key->bytes) - key->len);
-		if (n < 0 && errno != EINTR) {
-			return -errno;
-		}
-		key->len += n > 0 ? (uint32_t)n : 0;
-	}
-	return 0;
+	rc = cn_pipe_read(fd, key->bytes, sizeof(key->bytes), &len, CN_PIPE_WAIT_MS);
+	key->len = (uint32_t)len;
+	return rc;
 }
 
-static int from_file(const char *path, struct cn_conf_key *key, char *errbuf, size_t errlen)
+/*
+ * A pipe gives its key once, and its writer may never come. So only the start opens it, and a
+ * reload takes the key that the start has read. A check that opened it would use the key up.
+ */
+static int load(
+	const char *path, const struct cn_conf_key_reading *reading, struct cn_conf_key *key)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	int rc = fd >= 0 ? read_bytes(fd, key) : -errno;
+	const struct cn_conf_key *kept = reading->from_pipe;
+	struct stat st;
+	int fd;
+	int rc;
 
+	if (stat(path, &st) == 0 && S_ISFIFO(st.st_mode)) {
+		key->pipe = st.st_ino;
+	}
+	if (key->pipe != 0 && !reading->is_start) {
+		if (kept == NULL || kept->pipe != key->pipe) {
+			return -ESPIPE;
+		}
+		key->len = kept->len;
+		memcpy(key->bytes, kept->bytes, kept->len);
+		cn_secret_scrub();
+		return 0;
+	}
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	rc = fd >= 0 ? read_bytes(fd, reading->is_start, key) : -errno;
 	cn_descriptor_close(&fd);
+	return rc;
+}
+
+static int from_file(const char *path, const struct cn_conf_key_reading *reading,
+	struct cn_conf_key *key, char *errbuf, size_t errlen)
+{
+	const int rc = load(path, reading, key);
+
+	if (key->pipe != 0 && (rc == -ESPIPE || rc == -ETIMEDOUT || rc == -EAGAIN)) {
+		(void)snprintf(errbuf, errlen, "key file %s %s", path,
+			rc == -ESPIPE   ? "is a new pipe, which only a start reads; name a regular "
+					  "file, or restart the daemon"
+			: rc == -EAGAIN ? "is a pipe whose writer has neither written nor closed "
+					  "it for 30 s"
+					: CN_PIPE_UNWRITTEN);
+		return rc;
+	}
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "key file %s: %s; %s", path,
 			rc == -EINVAL ? "not a regular file" : strerrordesc_np(-rc),
@@ -128,8 +163,9 @@ static int from_text(const char *text, struct cn_conf_key *key, char *errbuf, si
 	return 0;
 }
 
-int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t, char *errbuf,
-	size_t errlen, struct cn_conf_key **ret)
+int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t,
+	const struct cn_conf_key_reading *reading, char *errbuf, size_t errlen,
+	struct cn_conf_key **ret)
 {
 	const struct cn_conf_item *text = cn_conf_tree_get(t, CN_CONF_SECRET_PATH);
 	const char *path = c->totem.keyfile;
@@ -147,7 +183,7 @@ int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t, char
 	if (key->hash != CN_HASH_NONE) {
 		rc = path == NULL && text != NULL ? from_text(text->secret, key, errbuf, errlen)
 						  : from_file(path != NULL ? path : CN_CONF_KEYFILE,
-							    key, errbuf, errlen);
+							    reading, key, errbuf, errlen);
 	}
 	if (rc != 0) {
 		cn_conf_key_free(key);
@@ -183,7 +219,8 @@ int cn_conf_key_check(const struct cn_conf_job *j)
 		"totem.keyfile", CN_CONF_SECRET_PATH, "totem.crypto_hash", "totem.secauth"};
 	char why[CN_CONF_DIAG_TEXT];
 	struct cn_conf_key *key = NULL;
-	int rc = cn_conf_key_read(j->c, j->t, why, sizeof(why), &key);
+	int rc = cn_conf_key_read(
+		j->c, j->t, &(struct cn_conf_key_reading){0}, why, sizeof(why), &key);
 	size_t i = 0;
 
 	cn_conf_key_free(key);
@@ -197,7 +234,7 @@ int cn_conf_key_check(const struct cn_conf_job *j)
 			"Set totem.crypto_cipher: aes256 and crypto_hash: sha256");
 	}
 	/* Another user's permissions say nothing about the daemon's. */
-	if (rc == 0 || (rc == -EACCES && !j->e->root && !j->e->is_daemon)) {
+	if (rc == 0 || rc == -ESPIPE || (rc == -EACCES && !j->e->root && !j->e->is_daemon)) {
 		return 0;
 	}
 	while (i + 1 < CN_ARRAY_LEN(places) && !cn_conf_job_written(j, places[i])) {

@@ -244,7 +244,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.keyfile", STR, RELOAD, CONF(totem.keyfile), .deflt_doc = "/etc/corosync/authkey",
 		.help = "File with the key, of at least 128 bytes; the first 4096 count. Each "
 			"reload "
-			"reads it again."},
+			"reads it again. A pipe is read only at the start, which waits 30 s for "
+			"it."},
 	{"totem.key", STR, RELOAD, FLAGS(KEPT),
 		.help = "The key itself, at least 127 characters, unless `keyfile` is written. "
 			"Shown "

@@ -23,6 +23,7 @@ from certified import RULES, Certified
 from chain import PATIENCE, PORT
 from checks import expect, expect_equal, run_parts
 from commands import Command
+from late_pipe import late_pipe
 
 UNLISTED = "not in the replica's access file"
 HOSTILE = '<b x="1">\\ \'%s # é'
@@ -54,6 +55,18 @@ def refusals(g):
            "coronet groups shows no refusal")
     expect(g.log().count("stranger") < 3, f"a line for each refusal: {g.log()}")
     g.connect(**g.files(g.auditor), read_only=1).close()
+
+
+def pipes(g):
+    """Certificates and keys come through named pipes that are written later."""
+    def piped(name, path):
+        with open(path, "rb") as f:
+            return late_pipe(g.dir / f"{name}.pipe", f.read())
+
+    g.begin(cert=piped("cert", g.own.cert_file), private_key=piped("key", g.own.key_file))
+    files = {name: path and piped(f"client-{name}", path)
+             for name, path in g.files(g.gateway).items()}
+    g.connect(**files).works().close()
 
 
 def posing(g):
@@ -365,7 +378,7 @@ def manual(g):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [refusals, posing, identities, access_changes, python, mirror_and_dump, manual]
+    parts = [refusals, pipes, posing, identities, access_changes, python, mirror_and_dump, manual]
     if args.full:
         parts += [hosts, hostile_names, bad_files, saved_files, long_files, removed_followers,
                   many_sessions]

@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import subprocess
+import threading
 
 import harness  # noqa: F401
 import lone_service
@@ -16,6 +17,7 @@ from chain import PATIENCE
 from checks import expect, expect_equal
 from client_frames import frame
 from commands import Command
+from late_pipe import late_pipe
 
 OPENSSL_CONF = """openssl_conf = init
 [init]
@@ -51,6 +53,29 @@ def saved_files(g):
         expect("CS_ERR_ACCESS" in line and cause in line and key[30:50] not in line,
                f"{bad!r:.200} gives {line!r}")
         probe.close()
+
+
+def pipes(g):
+    """A start waits for the writer. A replica that runs does not, and keeps its key."""
+    key, done = text_of(g.key), threading.Event()
+    g.restart(key=late_pipe(g.dir / "replica.pipe", key))
+    g.connect(key=late_pipe(g.dir / "pieces.pipe", "# orders\n", key[:40], key[40:])
+              ).works().close()
+    g.connect(key=late_pipe(g.dir / "open.pipe", key, stays_open=done)).works().close()
+    done.set()
+    g.refuses("CS_ERR_ACCESS", "has no key", key=late_pipe(g.dir / "empty.pipe"))
+    for name in "first", "update":  # which needs a second client, since no entry follows
+        piped = late_pipe(g.dir / f"{name}.pipe", text_of(g.read_key))
+        Command(g, "mirror", g.dir / "piped", "--once", credentials=("--key", piped)).ends(0)
+    own = g.secret("replaced", key)
+    g.restart(key=own)
+    os.mkfifo(g.dir / "unwritten.pipe", 0o600)
+    os.rename(g.dir / "unwritten.pipe", own)
+    vsrun.wait_for(lambda: "no regular file" in g.coronet(1, "diagnose").stdout, PATIENCE,
+                   lambda: g.coronet(1, "diagnose").stdout)
+    g.connect().works().close()
+    if g.full:
+        g.refuses("CS_ERR_ACCESS", "no process has written", key=own)
 
 
 def wait_last_word(mirror, words):
@@ -162,5 +187,5 @@ def long_connection(g):
 
 
 if __name__ == "__main__":
-    lone_service.main(__doc__, saved_files, replacement, refused_for_good, host_settings,
+    lone_service.main(__doc__, saved_files, pipes, replacement, refused_for_good, host_settings,
                       exit_handler, goodbye, long_connection)

@@ -52,7 +52,8 @@ static int read_key(void)
 	assert_int_equal(cn_conf_tree_seal(&tree), 0);
 	assert_int_equal(cn_conf_apply(&tree, &env, &d, &conf), 0);
 	cn_conf_diag_fini(&d);
-	return cn_conf_key_read(&conf, &tree, why, sizeof(why), &key);
+	return cn_conf_key_read(
+		&conf, &tree, &(struct cn_conf_key_reading){0}, why, sizeof(why), &key);
 }
 
 static int read_file_of(off_t len)

@@ -63,8 +63,8 @@ void cn_client_connection_arm(struct coronet_client *c)
 /** A file that is bad, as while it is being written, leaves the keys as they are. */
 static void read_keys_again(struct coronet_client *c)
 {
-	if (c->key_file != NULL && cn_service_keys_read(c->key_file, &c->keys.full, c->key_fault,
-					   sizeof c->key_fault)) {
+	if (c->key_file != NULL && cn_service_keys_read(c->key_file, CN_KEY_LATER_READING,
+					   &c->keys.full, c->key_fault, sizeof c->key_fault)) {
 		c->key_fault[0] = '\0';
 	}
 	if (cn_watched_files_changed(&c->keys.certificates.files)) {

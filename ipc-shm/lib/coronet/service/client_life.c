@@ -73,7 +73,8 @@ static cs_error_t read_keys(struct coronet_client *c, const char *path)
 {
 	struct stat st;
 
-	if (!cn_service_keys_read(path, &c->keys.full, c->why, sizeof c->why)) {
+	if (!cn_service_keys_read(
+		    path, CN_KEY_FIRST_READING, &c->keys.full, c->why, sizeof c->why)) {
 		return CS_ERR_ACCESS;
 	}
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {

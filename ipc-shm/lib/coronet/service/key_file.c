@@ -4,6 +4,8 @@
 
 #include "ipc-shm/lib/coronet/service/fork_guard.h"
 #include "ipc-shm/lib/coronet/service/typed_text.h"
+#include "rings/base/descriptor.h"
+#include "rings/base/pipe_read.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +18,7 @@
 
 #define FILE_MAX   4096u /**< [bytes] */
 #define PREFIX_LEN (sizeof CN_SERVICE_KEY_PREFIX - 1)
+#define PAUSE_MS   1000
 
 struct key_file {
 	char text[FILE_MAX + 2];
@@ -24,28 +27,6 @@ struct key_file {
 	struct cn_service_keys keys;
 	unsigned line; /**< of a fault; 0: it is the whole file's */
 };
-
-/** @return false with errno */
-static bool load(const char *path, struct key_file *f)
-{
-	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	struct stat st;
-	ssize_t n = fd >= 0 && fstat(fd, &st) == 0 ? 1 : -1;
-	int cause;
-
-	f->mode = n > 0 ? st.st_mode : 0;
-	while (n > 0 && f->len <= FILE_MAX) {
-		n = read(fd, f->text + f->len, FILE_MAX + 1 - f->len);
-		f->len += n > 0 ? (size_t)n : 0;
-	}
-	cause = errno;
-	if (fd >= 0) {
-		(void)close(fd); /* nothing to flush */
-	}
-	errno = cause;
-	/* The writer of a pipe may keep it open. */
-	return n >= 0 || (cause == EAGAIN && f->len != 0);
-}
 
 static unsigned digit_value(char digit)
 {
@@ -103,6 +84,46 @@ static const char *parse(struct key_file *f)
 	return f->keys.n == 0 ? "has no key" : NULL;
 }
 
+static bool has_keys(struct key_file *f)
+{
+	const bool has = parse(f) == NULL;
+
+	f->keys.n = f->line = 0;
+	return has;
+}
+
+/**
+ * The writer of a pipe may keep it open, so whole keys and a pause end the reading too. Other text
+ * is judged only after a long silence, since the key may follow it.
+ */
+static int read_text(int fd, struct key_file *f)
+{
+	int rc = cn_pipe_read(fd, f->text, FILE_MAX + 1, &f->len, PAUSE_MS);
+
+	for (int silent_ms = 0; rc == -EAGAIN && !has_keys(f) && silent_ms < CN_PIPE_WAIT_MS;) {
+		rc = cn_pipe_read(fd, f->text, FILE_MAX + 1, &f->len, PAUSE_MS);
+		silent_ms += f->len != 0 ? PAUSE_MS : 0;
+	}
+	return rc == -EAGAIN ? 0 : rc;
+}
+
+/** @return 0; -ESPIPE: only a regular file may be read; or as cn_pipe_read() */
+static int load(const char *path, enum cn_key_reading reading, struct key_file *f)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	struct stat st;
+	int rc = -ESPIPE;
+
+	if (fd < 0 || fstat(fd, &st) != 0) {
+		rc = -errno;
+	} else if (S_ISREG(st.st_mode) || reading == CN_KEY_FIRST_READING) {
+		f->mode = st.st_mode;
+		rc = read_text(fd, f);
+	}
+	cn_descriptor_close(&fd);
+	return rc;
+}
+
 /** @return OpenSSL's reason for a failure, or NULL */
 static const char *name_keys(struct cn_service_keys *keys)
 {
@@ -158,15 +179,29 @@ static bool check(const char *path, struct key_file *f, char *why, size_t why_le
 	return fault == NULL;
 }
 
-bool cn_service_keys_read(const char *path, struct cn_service_keys *ret, char *why, size_t why_len)
+/** @return false, with a sentence in why[why_len] */
+static bool load_or_explain(const char *path, enum cn_key_reading reading, struct key_file *f,
+	char *why, size_t why_len)
 {
-	struct key_file f = {0};
-	bool ok = load(path, &f);
+	const int rc = load(path, reading, f);
 
-	if (!ok) {
+	if (rc == -ESPIPE || rc == -ETIMEDOUT) {
+		(void)snprintf(why, why_len, "The key file %s %s.", path,
+			rc == -ESPIPE ? "is no regular file any more" : CN_PIPE_UNWRITTEN);
+	} else if (rc != 0) {
+		errno = -rc;
 		(void)snprintf(why, why_len, "The key file %s cannot be read: %m.", path);
 	}
-	ok = ok && check(path, &f, why, why_len);
+	return rc == 0;
+}
+
+bool cn_service_keys_read(const char *path, enum cn_key_reading reading,
+	struct cn_service_keys *ret, char *why, size_t why_len)
+{
+	struct key_file f = {0};
+	const bool ok =
+		load_or_explain(path, reading, &f, why, why_len) && check(path, &f, why, why_len);
+
 	if (ok) {
 		*ret = f.keys;
 	}

@@ -26,14 +26,19 @@ struct cn_service_keys {
 	struct cn_service_key at[CN_SERVICE_KEYS_MAX];
 };
 
+enum cn_key_reading {
+	CN_KEY_FIRST_READING, /**< waits for a pipe */
+	CN_KEY_LATER_READING  /**< refuses one, which could stop a process that serves */
+};
+
 /**
  * Reads a key file. *ret changes only if the whole file is good, so it can be the keys in use.
  *
  * @return false, with a sentence in why[why_len]
  * @role any
  */
-CN_MUST_CHECK bool cn_service_keys_read(
-	const char *path, struct cn_service_keys *ret, char *why, size_t why_len);
+CN_MUST_CHECK bool cn_service_keys_read(const char *path, enum cn_key_reading reading,
+	struct cn_service_keys *ret, char *why, size_t why_len);
 
 /** @return the key with this identity, or NULL. @role any */
 const struct cn_service_key *cn_service_keys_find(

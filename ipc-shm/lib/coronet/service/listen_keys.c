@@ -16,11 +16,12 @@ static bool is_file(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
 }
 
-static cs_error_t read_both(struct cn_listen_keys *k, struct cn_tls_keys *ret)
+static cs_error_t read_both(
+	struct cn_listen_keys *k, enum cn_key_reading reading, struct cn_tls_keys *ret)
 {
-	if (!cn_service_keys_read(k->path, &ret->full, k->fault, sizeof k->fault) ||
-		(k->read_path != NULL && !cn_service_keys_read(k->read_path, &ret->read_only,
-						 k->fault, sizeof k->fault))) {
+	if (!cn_service_keys_read(k->path, reading, &ret->full, k->fault, sizeof k->fault) ||
+		(k->read_path != NULL && !cn_service_keys_read(k->read_path, reading,
+						 &ret->read_only, k->fault, sizeof k->fault))) {
 		return CS_ERR_ACCESS;
 	}
 	for (unsigned i = 0; i < ret->full.n; i++) {
@@ -34,10 +35,10 @@ static cs_error_t read_both(struct cn_listen_keys *k, struct cn_tls_keys *ret)
 	return CS_OK;
 }
 
-static cs_error_t read_files(struct cn_listen_keys *k)
+static cs_error_t read_files(struct cn_listen_keys *k, enum cn_key_reading reading)
 {
 	struct cn_tls_keys keys = {0};
-	const cs_error_t err = read_both(k, &keys);
+	const cs_error_t err = read_both(k, reading, &keys);
 
 	if (err == CS_OK) {
 		k->keys.full = keys.full;
@@ -102,7 +103,7 @@ cs_error_t cn_listen_keys_open(
 	}
 	ret->follows_files =
 		is_file(ret->path) && (ret->read_path == NULL || is_file(ret->read_path));
-	return read_files(ret);
+	return read_files(ret, CN_KEY_FIRST_READING);
 }
 
 static void refresh_certificates(struct cn_listen_keys *k, cn_ns now)
@@ -128,7 +129,7 @@ bool cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
 {
 	if (k->follows_files && now >= k->read_at) {
 		k->read_at = now + CN_SERVER_KEYS_INTERVAL;
-		(void)read_files(k); /* `fault` tells */
+		(void)read_files(k, CN_KEY_LATER_READING); /* `fault` tells */
 	}
 	if (k->keys.certificates.context == NULL || now < k->check_at) {
 		return false;

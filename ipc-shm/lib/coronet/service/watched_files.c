@@ -4,6 +4,7 @@
 
 #include "ipc-shm/replication/service/times.h"
 #include "rings/base/hash.h"
+#include "rings/base/pipe_read.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -105,7 +106,7 @@ static bool load(int fd, struct cn_file_text *ret)
 {
 	struct stat st;
 	size_t cap;
-	ssize_t n = 1;
+	int rc;
 
 	if (fstat(fd, &st) != 0) {
 		return false;
@@ -113,16 +114,12 @@ static bool load(int fd, struct cn_file_text *ret)
 	cap = 1 + CN_MIN(S_ISREG(st.st_mode) ? (size_t)st.st_size : SIZE_MAX, CN_WATCHED_FILE_LEN);
 	ret->mode = st.st_mode;
 	ret->text = calloc(cap + 1, 1);
-	/* The writer of a pipe, as of the shell's <(...), may not have written yet. */
-	if (ret->text == NULL || fcntl(fd, F_SETFL, 0) != 0) {
+	if (ret->text == NULL) {
 		return false;
 	}
-	while (n > 0 && ret->len < cap) {
-		n = TEMP_FAILURE_RETRY(read(fd, ret->text + ret->len, cap - ret->len));
-		ret->len += n > 0 ? (size_t)n : 0;
-	}
-	errno = n >= 0 ? EFBIG : errno;
-	return n >= 0 && ret->len <= CN_WATCHED_FILE_LEN;
+	rc = cn_pipe_read(fd, ret->text, cap, &ret->len, -1);
+	errno = rc == 0 ? EFBIG : -rc;
+	return rc == 0 && ret->len <= CN_WATCHED_FILE_LEN;
 }
 
 bool cn_watched_files_read(
@@ -136,7 +133,9 @@ bool cn_watched_files_read(
 	if (fd >= 0 && w->can_change && fstat(fd, &st) == 0 && !S_ISREG(st.st_mode)) {
 		(void)snprintf(predicate, sizeof predicate, "is no regular file any more");
 	} else if (fd < 0 || !load(fd, ret)) {
-		(void)snprintf(predicate, sizeof predicate, "cannot be read: %m");
+		(void)snprintf(predicate, sizeof predicate,
+			errno == ETIMEDOUT && !w->can_change ? CN_PIPE_UNWRITTEN
+							     : "cannot be read: %m");
 	} else if (w->in_use && stamp_of(w) != w->read) {
 		(void)snprintf(predicate, sizeof predicate, "is being replaced");
 	}

@@ -6,12 +6,14 @@
 #include "apps/disk/staleness.h"
 
 #include <endian.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
 #define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
 /** What one call of digest() reads, while requests wait [bytes]. */
 #define PART_LEN (1u << 20)
+_Static_assert(PART_LEN <= CN_MEDIUM_READ_MAX, "a part is read at once");
 
 struct cn_copy cn_copy;
 
@@ -263,7 +265,12 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	return true;
 }
 
-/** A hole counts as zeros, since the nodes' file systems may place holes differently. */
+/**
+ * The digest is of what the medium has. The page cache can still hold the right bytes of a block
+ * that is damaged there, and a check would then call a volume equal that differs after a reboot.
+ *
+ * A hole counts as zeros, since the nodes' file systems may place holes differently.
+ */
 static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_next)
 {
 	static uint64_t words[PART_LEN / sizeof(uint64_t)];
@@ -271,11 +278,20 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 	const uint64_t offset = part <= size / PART_LEN ? part * PART_LEN : size;
 	const size_t len = size - offset < PART_LEN ? size - offset : PART_LEN;
 	uint64_t next = offset + len;
+	const void *stored;
 
 	(void)context;
-	if (cn_copy.is_clipped || cn_copy_is_in_doubt() || !cn_volume_read(words, len, offset)) {
+	if (cn_copy.is_clipped || cn_copy_is_in_doubt()) {
 		return false;
 	}
+	stored = cn_volume_read_medium(len, offset);
+	if (stored == NULL) {
+		nbdkit_error("%s: the check cannot read MiB %" PRIu64
+			     " of the volume: %s; replace the medium, and the other nodes fill it",
+			cn_settings.dir, part, strerror(errno));
+		return false;
+	}
+	memcpy(words, stored, len);
 	memset((uint8_t *)words + len, 0, PART_LEN - len);
 	if (cn_disk_is_zero(words, len)) {
 		next = cn_volume_next_data(next, size);

@@ -154,7 +154,10 @@ int cn_device_open(int dir_fd)
 		ioctl(device_fd, BLKSSZGET, &block_len) == 0, "find the device's block size");
 	cn_device_require(cn_settings.size);
 	id_fd = openat(dir_fd, "device", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	cn_disk_require(id_fd >= 0 && pread(id_fd, ids, sizeof ids, 0) >= 0 &&
+	cn_disk_require(id_fd >= 0, "open the file `device`");
+	cn_disk_drop_cache(id_fd, "sync the file `device`");
+	cn_disk_drop_cache(device_fd, "sync the volume");
+	cn_disk_require(pread(id_fd, ids, sizeof ids, 0) >= 0 &&
 				pread(device_fd, &label, sizeof label, 0) == sizeof label,
 		"read the device's label");
 	if (memcmp(label.magic, LABEL_MAGIC, sizeof label.magic) != 0 ||

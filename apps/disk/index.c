@@ -26,7 +26,9 @@ struct cn_index cn_index_open(int dir_fd)
 	ssize_t len;
 
 	index_fd = openat(dir_fd, "index", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	len = index_fd < 0 ? -1 : pread(index_fd, &stored, sizeof stored, 0);
+	cn_disk_require(index_fd >= 0, "open the index");
+	cn_disk_drop_cache(index_fd, "sync the index");
+	len = pread(index_fd, &stored, sizeof stored, 0);
 	cn_disk_require(len >= 0, "open the index");
 	found.checkpoint = cn_record_decode_checkpoint(stored.checkpoint);
 	if (len == 0) {

@@ -3,6 +3,7 @@
 #include "apps/disk/settings.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -84,6 +85,13 @@ void cn_disk_require(bool has_succeeded, const char *what)
 	if (!has_succeeded) {
 		cn_disk_exit(CN_EXIT_FAILED, "cannot %s: %s", what, strerror(errno));
 	}
+}
+
+void cn_disk_drop_cache(int fd, const char *what)
+{
+	cn_disk_require(fdatasync(fd) == 0, what);
+	errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	cn_disk_require(errno == 0 || errno == ENOSYS, what);
 }
 
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end)

@@ -47,6 +47,18 @@ __attribute__((noreturn, format(printf, 2, 3))) void cn_disk_exit(
 /** Ends this node with "cannot WHAT: " and errno, unless a call has succeeded. @role any */
 void cn_disk_require(bool has_succeeded, const char *what);
 
+/**
+ * Syncs a file or device and evicts its cached pages, so that reads show what the medium has.
+ *
+ * A start calls this before it reads what an earlier run has written. That run may have ended at a
+ * failed write or sync, after which Linux keeps the new bytes in the cache and no longer writes
+ * them. The start would take them for stored, and they would vanish at the next reboot.
+ *
+ * @param what as for cn_disk_require()
+ * @role any
+ */
+void cn_disk_drop_cache(int fd, const char *what);
+
 /** @return where lseek() finds SEEK_DATA or SEEK_HOLE, or else `end` @role any */
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end);
 

@@ -392,6 +392,7 @@ static uint64_t open_volume(void)
 			"and the other nodes fill a new volume");
 	}
 	volume_fd = open_in_dir("volume");
+	cn_disk_drop_cache(volume_fd, "sync the volume");
 	cn_disk_require(fstat(volume_fd, &st) == 0, "open the volume");
 	cn_disk_require(lseek(volume_fd, (off_t)cn_settings.size, SEEK_SET) >= 0,
 		"have a file of that size=");

@@ -2,6 +2,9 @@
 """The kinds of storage that a volume of the replicated disk can be on, and their page caches."""
 
 import contextlib
+import errno
+import fcntl
+import itertools
 import os
 import pathlib
 import shutil
@@ -13,6 +16,7 @@ from checks import expect_equal
 from nbd_disk import loop_device
 
 MIB = 1 << 20
+LOOP_CTL_ADD, LOOP_CTL_REMOVE = 0x4C80, 0x4C81
 # The file system behind a loop device decides what it can do, by (writes zeros, discards).
 BACKING = {(True, True): "ext4", (True, False): "ext4", (False, True): "tmpfs",
            (False, False): "ramfs"}
@@ -23,11 +27,27 @@ def run(*command):
     subprocess.run(command, capture_output=True, check=True)
 
 
-def drop_cache(path):
-    """Writes and evicts the cached pages of one file or device."""
-    with open(path, "rb") as f:
-        os.fsync(f.fileno())
-        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+@contextlib.contextmanager
+def private_loop_device():
+    """Yields the name of a new loop device, and removes it: a limit that is set on one would stay
+    for its next user."""
+    def control(request, number, refusal):
+        with open("/dev/loop-control", "rb") as f:
+            try:
+                fcntl.ioctl(f, request, number)
+            except OSError as e:
+                if e.errno != refusal:
+                    raise
+                return False
+        return True
+
+    number = next(n for n in itertools.count(1000) if control(LOOP_CTL_ADD, n, errno.EEXIST))
+    try:
+        if not os.path.exists(f"/dev/loop{number}"):
+            raise vsrun.NotRun("new loop devices do not appear in /dev")
+        yield f"/dev/loop{number}"
+    finally:
+        vsrun.wait_for(lambda: control(LOOP_CTL_REMOVE, number, errno.EBUSY), 60, "it is in use")
 
 
 class Media(contextlib.ExitStack):
@@ -68,12 +88,13 @@ class Media(contextlib.ExitStack):
         run("mount", *self.mount_arguments(node, BACKING[writes_zeros, discards]), folder)
         self.callback(run, "umount", "--lazy", folder)
         self.backings[node] = folder / "device"
-        name = self.enter_context(loop_device(self.backings[node], self.disk.size + MIB, sector))
+        is_limited = writes_zeros and not discards
+        which = self.enter_context(private_loop_device()) if is_limited else "--find"
+        name = self.enter_context(
+            loop_device(self.backings[node], self.disk.size + MIB, sector, which))
         zeros, discard = (pathlib.Path("/sys/block", os.path.basename(name), "queue", limit)
                           for limit in ("write_zeroes_max_bytes", "discard_max_bytes"))
-        if writes_zeros and not discards:
-            # The limit outlives the loop device's use.
-            self.callback(discard.write_bytes, discard.read_bytes())
+        if is_limited:
             discard.write_bytes(b"0")
         if discards and not writes_zeros:
             # The driver withdraws the command once tmpfs has refused it.
@@ -85,6 +106,20 @@ class Media(contextlib.ExitStack):
                      (writes_zeros, discards))
         self.volumes[node], self.disk.parameters[node] = pathlib.Path(name), [f"device={name}"]
 
-    def drop_caches(self):
+    def sync(self):
         for volume in self.volumes.values():
-            drop_cache(volume)
+            with open(volume, "rb") as f:
+                os.fsync(f.fileno())
+
+    def drop_caches(self):
+        """Evicts the cached pages of the volumes, and no others."""
+        self.sync()
+        for volume in self.volumes.values():
+            with open(volume, "rb") as f:
+                os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+    def change_behind_cache(self, node, offset, data):
+        """Changes the volume on a node's device, whose page cache does not notice."""
+        self.sync()
+        with open(self.backings[node], "r+b") as f:
+            os.pwrite(f.fileno(), data, MIB + offset)

@@ -92,13 +92,13 @@ class Disk:
 
 
 @contextlib.contextmanager
-def loop_device(path, size, block_size=512):
+def loop_device(path, size, block_size=512, which="--find"):
     """Yields the name of a block device that is backed by a new, sparse file."""
     if not os.access("/dev/loop-control", os.W_OK):
         raise vsrun.NotRun("loop devices need root")
     with open(path, "wb") as f:
         f.truncate(size)
-    name = subprocess.check_output(["losetup", "--find", "--show", path], text=True).strip()
+    name = subprocess.check_output(["losetup", "--show", which, path], text=True).strip()
     try:
         if subprocess.run(["losetup", f"--sector-size={block_size}", name], capture_output=True,
                           check=False).returncode != 0:

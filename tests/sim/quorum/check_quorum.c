@@ -15,6 +15,9 @@
 /** Q4: changes of the others' ring, and token timeouts without one, that a lasting fault costs. */
 #define CHANGES_MAX  5u
 #define RINGLESS_MAX 2u
+/** Q4: timeouts without a ring that heavy loss can explain. A patient ring counts at most
+ * totem.token of each gap as loss, so it may need six gaps to find a path lossy. */
+#define RINGLESS_KNOWN (RINGLESS_MAX + 6u)
 /** Two of the commit token, four of the recovery, and three of the synchronisation. */
 #define ROTATIONS_TO_FORM 9u
 
@@ -62,6 +65,17 @@ static cn_ns time_to_give_way(const struct cn_untidy *u)
 	return u->sim->opt.interval * 3 / 2;
 }
 
+/**
+ * A sweep of new seeds excuses a few violations whose text ends in CN_UNTIDY_HEAVY_LOSS. Only those
+ * during such loss may have these words, or a new fault with the same symptom would pass too.
+ *
+ * @return the end of the text of a violation at this time
+ */
+static const char *cause_at(const struct cn_untidy *u, cn_ns at)
+{
+	return at >= u->lossy_from && at < u->lossy_until ? CN_UNTIDY_HEAVY_LOSS : "";
+}
+
 /** Q2, when no ring has got the quorum that a node of a sound set has lost. */
 static void judge_wronged(struct cn_untidy *u, uint32_t idx)
 {
@@ -70,8 +84,8 @@ static void judge_wronged(struct cn_untidy *u, uint32_t idx)
 	} else {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
 			"at %lu ms node %u loses quorum, although a sound set with it has the "
-			"votes",
-			ms(u->node[idx].wronged_at), idx + 1);
+			"votes%s",
+			ms(u->node[idx].wronged_at), idx + 1, cause_at(u, u->node[idx].wronged_at));
 	}
 	u->node[idx].wronged_at = 0;
 }
@@ -347,14 +361,17 @@ static void check_harm(struct cn_untidy *u)
 
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
 		const struct cn_untidy_node *node = &u->node[i];
+		bool is_restless = node->changes > CHANGES_MAX + 2 * n_returns;
+		bool is_known = !is_restless && u->timeout > u->sim->opt.silence &&
+				node->ringless_for <= RINGLESS_KNOWN * u->timeout;
 
 		if (i != u->culprit && u->sound_from[i][i] == 0 &&
-			(node->changes > CHANGES_MAX + 2 * n_returns ||
-				node->ringless_for >
-					(RINGLESS_MAX + n_returns) * u->sim->opt.patience)) {
+			(is_restless || node->ringless_for > (RINGLESS_MAX + n_returns) *
+								     u->sim->opt.patience)) {
 			cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE,
-				"node %u costs node %u %u changes, and %lu ms without a ring",
-				u->culprit + 1, i + 1, node->changes, ms(node->ringless_for));
+				"node %u costs node %u %u changes, and %lu ms without a ring%s",
+				u->culprit + 1, i + 1, node->changes, ms(node->ringless_for),
+				is_known ? cause_at(u, u->begin) : "");
 		}
 	}
 }

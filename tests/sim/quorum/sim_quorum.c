@@ -74,9 +74,8 @@ int main(int argc, char **argv)
 {
 #define MARK_TEXT(name, text) text,
 	static const char *const marks[] = {CN_UNTIDY_MARKS(MARK_TEXT)};
-	/* Both occur beside a node that loses most of its packets. */
 	static const struct cn_seeds_known known[] = {
-		{"Q2", "although a sound set"}, {"Q4", "without a ring"}, {NULL, NULL}};
+		{"Q2", CN_UNTIDY_HEAVY_LOSS}, {"Q4", CN_UNTIDY_HEAVY_LOSS}, {NULL, NULL}};
 
 	/* The short form has the directed plays, and each kind of run with each option twice. */
 	return cn_seeds_main(argc, argv,

@@ -71,6 +71,10 @@ void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pc
 	cn_trace_note(&s->trace, s->node[from]->proc, "loses %u %% to node %u for %lu ms", pct,
 		to + 1, (unsigned long)(length / CN_MS(1)));
 	cn_net_lose(s->net, from, to, pct * (CN_PPM / 100), s->now + length);
+	if (pct > 50 && pct < 100) {
+		u->lossy_from = s->now > u->lossy_until ? s->now : u->lossy_from;
+		u->lossy_until = CN_MAX(u->lossy_until, s->now + length);
+	}
 	strike(u, from, to, length);
 }
 

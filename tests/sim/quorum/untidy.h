@@ -40,6 +40,9 @@
 
 struct cn_detector;
 
+/** Ends the text of a violation that docs/reference/limits.md lists as a harm of heavy loss. */
+#define CN_UNTIDY_HEAVY_LOSS ", beside heavy loss"
+
 /** Which faults a run has. */
 enum cn_untidy_kind {
 	CN_UNTIDY_ANY,     /**< of all kinds, on any node and path */
@@ -144,6 +147,8 @@ struct cn_untidy {
 	cn_ns begin, end;     /**< of the faults */
 	cn_ns whole_within;   /**< of their end */
 	cn_ns struck_at;      /**< when the last fault began */
+	/** The last period in which a path lost most of its packets, but not all. */
+	cn_ns lossy_from, lossy_until;
 	/** By two indices: from when the path has no fault. By one index twice: the node. */
 	cn_ns sound_from[CN_VOTES_NODES_MAX][CN_VOTES_NODES_MAX];
 	struct cn_untidy_node node[CN_VOTES_NODES_MAX];

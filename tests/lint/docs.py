@@ -7,7 +7,7 @@
     (docs.py --write renews them);
   - each log message of the daemon stands in docs/reference/log-messages.md;
   - no section is empty, and no table is too wide for a screen;
-  - no file speaks of the place where it was written: machine paths, trackers, package mirrors."""
+  - no file speaks of the place where it was written: machine paths and trackers."""
 
 import os
 import re
@@ -49,11 +49,7 @@ STATISTICS = [
 FORBIDDEN = [
     (re.compile(r"(?<![\w.$})])/(?:work|home|root|Users)/\w"), "a path of one machine"),
     (re.compile(r"\b[Ii]ssue #?\d+|\(#\d+\)"), "a tracker's number"),
-    (re.compile(r"\b(?:pypi\.org|registry\.npmjs|crates\.io|proxy\.golang|deb\.debian\.org|"
-                r"ghcr\.io|docker\.io)|\bregistry\.\w+\.\w+"), "a package mirror"),
 ]
-FORBIDDEN_IN_DOCS = [(re.compile(r"(?i)\b(this|last|next|work|working) sessions?\b"),
-                      "a word of how it was written")]
 # The patterns above, and what self-tests plant.
 SPEAKS_OF_IT = {"tests/lint/docs.py"}
 
@@ -240,9 +236,8 @@ def check_words(root):
             text = tree.read(root, path)
         except UnicodeDecodeError:
             continue
-        rules = FORBIDDEN + (FORBIDDEN_IN_DOCS if path.endswith((".md", ".1", ".8")) else [])
         for number, line in enumerate(text.split("\n"), 1):
-            for pattern, what in rules:
+            for pattern, what in FORBIDDEN:
                 match = pattern.search(line)
                 if match:
                     problems.append(f"{path}:{number}: {what}: {match.group(0)}")

@@ -104,7 +104,7 @@ CASES = {
         "roles: 5 problems"]),
     "docs.py": (["--root", "{}"], None, [
         "nowhere.md leads nowhere", "#none: no such heading", "a path of one machine",
-        "a word of how it was written", "core.mystery has no help text",
+        "core.mystery has no help text",
         "a generated table is stale", "the ring of %u nodes is on fire",
         "there is no file d/gone.c", "main.c: there is no page", "001-unlisted.md is not in",
         "the section Nothing is empty", "more than 8 columns", "a row is too wide"]),

@@ -7,7 +7,6 @@ on:
       name: {type: string, required: true}
       command: {type: string, required: true}
       minutes: {type: number, required: true}
-      hugepages: {type: boolean, default: false}
 permissions:
   contents: read
 jobs:
@@ -32,9 +31,11 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the suite compat builds the releases
-      - name: Reserve hugepages
-        if: inputs.hugepages
-        run: echo 1024 >/proc/sys/vm/nr_hugepages
+      - uses: actions/cache@v4 # clang-tidy then skips the files that are unchanged
+        with:
+          path: out/tidy-cache
+          key: tidy-${{ inputs.name }}-${{ github.sha }}
+          restore-keys: tidy-${{ inputs.name }}-
       - run: ${{ inputs.command }}
       - if: failure() || cancelled() # a job that runs out of time counts as cancelled
         uses: actions/upload-artifact@v6
@@ -42,7 +43,7 @@ jobs:
           name: logs of ${{ inputs.name }}
           retention-days: 30
           path: |
-            out/report*.txt
+            out/report.txt
             out/*.log
             out/failed
             out/*/meson-logs/run-*.txt

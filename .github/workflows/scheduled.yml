@@ -4,18 +4,12 @@
 name: Scheduled
 on:
   schedule:
-    - cron: "17 2 * * 1-6" # the nightly tier, new seeds, libFuzzer, and stalls
+    - cron: "17 2 * * 1-6" # new seeds, libFuzzer, and stalls
     - cron: "17 2 * * 0" # the full tier too
   workflow_dispatch:
 permissions:
   contents: read
 jobs:
-  nightly:
-    uses: ./.github/workflows/run.yml
-    with:
-      name: nightly
-      command: tests/run --nightly
-      minutes: 90
   seeds:
     uses: ./.github/workflows/run.yml
     with:
@@ -35,7 +29,7 @@ jobs:
       command: >-
         tests/run --stalls $(date +%Y%m%d) --suite integration --suite hostile --suite replicas
         --suite disk --suite faults --suite diagnosis --suite dpdk --suite system
-        --suite monitoring --suite interop --suite parity --suite compat
+        --suite monitoring --suite interop --suite parity --suite gfs2 --suite compat
       minutes: 180
   full:
     if: github.event.schedule != '17 2 * * 1-6'
@@ -44,12 +38,12 @@ jobs:
       matrix:
         # A job may take six hours. el9 is left out: it needs micromamba, which Debian 12 lacks.
         suites:
-          - lint unit model sim integration tidy analyzer headers spin
+          - lint unit model sim integration tidy headers spin
           - swarm mutants large
-          - asan asan-slow tsan
+          - asan tsan
           - hostile faults diagnosis dpdk system monitoring browser
-          - replicas disk compat
-          - interop parity bench
+          - replicas shipped disk compat
+          - interop parity gfs2 bench
           - quickstart vm vm-drivers
           - clang options arm64-syntax arm64
           - debian13 packages
@@ -59,5 +53,3 @@ jobs:
       name: ${{ matrix.suites }}
       command: tests/run --full $(printf -- '--suite %s ' ${{ matrix.suites }})
       minutes: 360
-      # The long forms of the suite replicas cannot run without them, which fails the job.
-      hugepages: ${{ contains(matrix.suites, 'replicas') }}

@@ -14,7 +14,7 @@ foreach name : ['format', 'headers']
   test('lint_' + name, files(name + '.sh'), args: lint_root, suite: 'lint', timeout: 120)
 endforeach
 
-# tests/run defers these two to slower tiers, and has new_files.py in the suite tidy.
+# tests/run defers these two to other suites, and has new_files.py in the suite tidy.
 
 test('lint_debian', python,
   args: [files('debian.py'), '--root', lint_root, '--build', meson.project_build_root()],
@@ -41,6 +41,10 @@ foreach name : ['contracts.py', 'debian.py', 'docs.py', 'format.sh', 'headers.sh
 endforeach
 test('can_fail_exempt', python, args: files('selftest_exempt.py'), suite: 'lint')
 test('can_fail_run', python, args: files('selftest_run.py'), suite: 'lint')
+foreach name : ['stages', 'tidy_cache']
+  test('can_fail_' + name, python, args: files('selftest_' + name + '.py'), suite: 'lint',
+    timeout: 120)
+endforeach
 mandoc = find_program('mandoc', required: false)
 if mandoc.found()
   test('lint_man', mandoc, args: ['-T', 'lint', '-W', 'warning', man_pages, man_made],

@@ -23,6 +23,7 @@ import tempfile
 import threading
 
 import exempt
+import tidy_cache
 import tree
 
 SKIPPED = 77
@@ -33,7 +34,6 @@ FIXTURES = "tests/lint/bad/"
 # Most of clang-tidy's time goes to the few functions that exhaust the static analyzer's limit of
 # 225,000 steps.
 SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
-NO_ANALYSIS = ["--checks=-clang-analyzer-*"]
 
 
 def tree_files(root):
@@ -110,8 +110,7 @@ def commands(args, files):
         if kind == "c" and "clang-tidy" in args.linter:
             flags = flags or CompileFlags(args.root, args.build)
             # A new header is checked as a file of its own, an old one not at all.
-            yield "clang-tidy", path, ["--quiet", "--header-filter=^$",
-                                       *(NO_ANALYSIS if args.no_analyzer else ()), path, "--",
+            yield "clang-tidy", path, ["--quiet", "--header-filter=^$", path, "--",
                                        *flags.of(path), *(SHORT_ANALYSIS if args.short else ())]
         if kind == "python" and "flake8" in args.linter:
             yield "flake8", path, [path]
@@ -132,6 +131,16 @@ def lint(root, cache, linter, path, arguments):
     if done.returncode == 0:
         return None
     return f"{path}: refused by {linter}\n{done.stdout.decode(errors='replace').rstrip()}"
+
+
+def lint_and_keep(root, cache, passes, linter, path, arguments):
+    """As lint(). passes: a tidy_cache.Cache, or None."""
+    if passes is None or linter != "clang-tidy":
+        return lint(root, cache, linter, path, arguments)
+    findings = lint(root, cache, linter, path, passes.recording(arguments))
+    if findings is None:
+        passes.keep(path, arguments)
+    return findings
 
 
 def without_clean_python(root, cache, checks):
@@ -157,7 +166,8 @@ def options():
     parser.add_argument("--linter", action="append", choices=LINTERS, help="run only this one")
     parser.add_argument("--short", action="store_true",
                         help="limit the static analyzer to 5,000 steps for each function")
-    parser.add_argument("--no-analyzer", action="store_true", help="leave the static analyzer out")
+    parser.add_argument("--cache", metavar="DIR",
+                        help="keep clang-tidy's passes there, and skip files that are unchanged")
     parser.add_argument("--record-moves", action="store_true",
                         help="add the renames that git detects to exempt.txt, and exit")
     args = parser.parse_args()
@@ -185,12 +195,19 @@ def main():
     problems = exempt.problems(args.root, released)
     new = sorted(set(args.files or tree_files(args.root)) - set(released.values()))
     files = {path: language(args.root, path) for path in new}
+    passes = None
+    if args.cache and "clang-tidy" in args.linter:
+        passes = tidy_cache.Cache(args.cache, args.root, tree_files(args.root))
+    checks = list(commands(args, files))
+    due = [check for check in checks
+           if not (passes and check[0] == "clang-tidy" and passes.has_passed(check[2]))]
     with tempfile.TemporaryDirectory() as cache, \
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        checks = list(commands(args, files))
-        problems += filter(None, pool.map(lambda check: lint(args.root, cache, *check),
-                                          without_clean_python(args.root, cache, checks)))
+        problems += filter(None, pool.map(
+            lambda check: lint_and_keep(args.root, cache, passes, *check),
+            without_clean_python(args.root, cache, due)))
     counts = [f"{linter} {sum(check[0] == linter for check in checks)}" for linter in args.linter]
+    counts += [f"{len(checks) - len(due)} unchanged"] * bool(passes)
     return tree.finish("new files", problems, ", ".join(counts))
 
 

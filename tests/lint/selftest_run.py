@@ -2,13 +2,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Shows that nothing vanishes from the report of tests/run: it counts what it could not run or
 start, goes on after it, and has a suite for every script. Also checks, against fake programs, which
-packages it installs and how .ci/run adds up the tiers."""
+packages it installs. selftest_stages.py has whole runs."""
 
 import io
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -44,8 +43,9 @@ def outcomes():
         run.finish()
         run.close()
     ended = [(r.name, r.state) for r in report.results]
-    wanted = [("all of unit", "not run"), ("test_ring.py", "not run"), ("missing", "failed"),
-              ("true", "passed"), ("skips", "not run"), ("hangs", "failed"), ("pooled", "failed"),
+    wanted = [("all of unit", "not run"), ("integration/test_ring.py", "not run"),
+              ("missing", "failed"), ("true", "passed"),
+              ("skips", "not run"), ("hangs", "failed"), ("pooled", "failed"),
               ("alone", "failed")]
     return [] if ended == wanted else [f"tests/run counts {ended}, not {wanted}"]
 
@@ -116,8 +116,11 @@ def tables():
     """The runner's tables agree with the scripts and with packages.txt."""
     found = scripts.find()
     problems = [f"{s} is in no suite" for s in found if scripts.suite_of(s) not in suites.SUITES]
-    named = {*scripts.OTHER_SUITE, *scripts.OTHER_SCHEDULE, *scripts.LONGEST, *suites.TSAN_SCRIPTS}
+    named = {*scripts.OTHER_SUITE, *scripts.OTHER_SCHEDULE, *scripts.LONGEST, *suites.TSAN_SCRIPTS,
+             *suites.SHIPPED_SCRIPTS}
     problems += [f"tests/runner names {s}, which does not exist" for s in named - set(found)]
+    problems += [f"{s} is not executable" for s in found
+                 if not os.access(os.path.join(builds.ROOT, "tests", s), os.X_OK)]
     with open(os.path.join(builds.ROOT, "tests", "packages.txt"), encoding="utf-8") as f:
         listed = {line.split()[0] for line in f if line.strip() and line[0] != "#"}
     used = {"build", "test", "guest"}.union(
@@ -263,8 +266,8 @@ def installation():
         for command, wanted, unwanted in (
                 ("quickstart", {"gcc"}, {"libdpdk-dev", "corosync"}),
                 ("tests/run", {"libdpdk-dev", "corosync"}, {"pacemaker", "qemu-system-x86"}),
-                ("tests/run --slow", {"pacemaker", "qemu-system-x86"}, {"linux-image-amd64"}),
-                ("tests/run --nightly", {"sbd", "spin"}, {"qemu-system-x86"})):
+                ("tests/run --ci", {"pacemaker", "qemu-system-x86", "sbd", "spin", "dpkg-dev"},
+                 {"linux-image-amd64", "chromium"})):
             done = subprocess.run(["sh", "-c", "./" + command], cwd=builds.ROOT, check=False,
                                   env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
                                   capture_output=True, text=True)
@@ -274,56 +277,10 @@ def installation():
     return problems
 
 
-def run_ci(tmp, default, slow):
-    """Runs a copy of .ci/run in an empty folder, with these shell commands as its two tiers."""
-    shutil.copytree(os.path.join(builds.ROOT, ".ci"), os.path.join(tmp, ".ci"))
-    os.mkdir(os.path.join(tmp, "out"))
-    fake(tmp, "apt-get", "")
-    fake(tmp, "tests/run", f'if [ "$*" = --slow ]; then {slow}\nelse {default}; fi')
-    with open(os.path.join(tmp, "nr_hugepages"), "w", encoding="ascii") as pool:
-        pool.write("7\n")
-    return subprocess.run([os.path.join(tmp, ".ci", "run")], check=False,
-                          env={**os.environ, "CORONET_VM_SYSCTLS": tmp,
-                               "PATH": f"{tmp}:{os.environ['PATH']}"},
-                          capture_output=True, text=True)
-
-
-def ci_total():
-    """.ci/run adds up both tiers, and counts a skipped check and a broken run as failures."""
-    problems = []
-    for slow, wanted in (('echo "4 passed, 0 failed" >out/report-slow.txt', (0, "7 passed, 0")),
-                         ('echo "4 passed, 1 failed, 2 skipped" >out/report-slow.txt; exit 1',
-                          (1, "7 passed, 3")),
-                         ("exit 1", (1, "3 passed, 1"))):
-        with tempfile.TemporaryDirectory() as tmp:
-            done = run_ci(tmp, 'echo "3 passed, 0 failed" >out/report.txt', slow)
-        if done.returncode != wanted[0] or not done.stdout.endswith(f"\n{wanted[1]} failed\n"):
-            problems.append(f".ci/run ends with {done.returncode} and {done.stdout!r}")
-    return problems
-
-
-def ci_failures():
-    """.ci/run repeats the default tier's failures after the slow tier."""
-    failure = "FAILED unit/gcc bad\n    | why\n"
-    with tempfile.TemporaryDirectory() as tmp:
-        done = run_ci(tmp, f'echo "{failure}2 passed, 1 failed" >out/report.txt; exit 1',
-                      'echo "4 passed, 0 failed" | tee out/report-slow.txt')
-    wanted = f"4 passed, 0 failed\n{failure}Both tiers:\n6 passed, 1 failed\n"
-    return [] if done.stdout.endswith(wanted) else [f".ci/run prints {done.stdout!r}"]
-
-
-def ci_hugepages():
-    """.ci/run reserves hugepages for the default tier, and gives them back though that fails."""
-    with tempfile.TemporaryDirectory() as tmp:
-        done = run_ci(tmp, "cat nr_hugepages; exit 1", "cat nr_hugepages")
-    return [] if "\n512\n7\n" in done.stdout else [f".ci/run's hugepages: {done.stdout!r}"]
-
-
 def main():
     """Exit status 0 if each case ends as it should."""
     problems = (outcomes() + phases() + background() + summary() + tables() + installation()
-                + schedule() + failed_part() + repeats() + changes() + ci_total() + ci_failures()
-                + ci_hugepages() + cpu_time())
+                + schedule() + failed_part() + repeats() + changes() + cpu_time())
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -3,11 +3,12 @@
 report. docs/internals/testing.md describes the suites and how to add a test.
 
 The exit status is 0 if nothing failed. With --full, or with CI=true in the environment, a check
-that could not run also makes it 1.
+that could not run also makes it 1. One that --deadline leaves out neither passes nor fails.
 """
 
 import argparse
 import datetime
+import math
 import os
 import platform
 import signal
@@ -15,14 +16,25 @@ import subprocess
 import sys
 import time
 
+import history
 import quick
 import suites
 from builds import ROOT
-from report import FAILED, NOT_RUN, PASSED, Report
+from report import FAILED, NOT_RUN, PASSED, PASSED_BEFORE, Report
 from session import Session
 
-OTHER_TIERS = ("tests/run is the default tier, --quick less, --slow adds the rest of CI, "
-               "--nightly more suites, --full the long forms; --list names the suites.")
+OTHER_TIERS = ("tests/run is the default tier, --quick less, --ci all that CI runs, --full the "
+               "long forms; --list names the suites.")
+
+
+def moment(text):
+    """The time.time() that a text stands for."""
+    done = subprocess.run(["date", "--date", text, "+%s"], capture_output=True, text=True,
+                          check=False)
+    # date takes a bare number for an hour of today, which nobody means.
+    if done.returncode != 0 or not text.strip("0123456789 "):
+        raise argparse.ArgumentTypeError(f"'{text}' is no time such as 17:30 or '+50 minutes'")
+    return int(done.stdout)
 
 
 def options():
@@ -32,17 +44,19 @@ def options():
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--quick", action="store_true",
                        help="an incremental build, unit, model, sim, and lints on changed files")
-    which.add_argument("--slow", action="store_true",
-                       help="the suites that CI runs after the default ones")
-    which.add_argument("--nightly", action="store_true",
-                       help="the suites that run each night, for which CI has no time")
+    which.add_argument("--ci", action="store_true", help="all suites that CI runs")
     which.add_argument("--suite", action="append", choices=list(suites.SUITES), metavar="NAME",
                        help="only this suite; may be repeated")
     parser.add_argument("--full", action="store_true",
                         help="the long forms; of every suite, unless some are selected")
+    parser.add_argument("--resume", action="store_true",
+                        help="with --full: skip what has already passed on this commit")
+    parser.add_argument("--deadline", type=moment, default=math.inf, metavar="TIME",
+                        help="begin no build or check after this time: 17:30, or '+50 minutes'")
     parser.add_argument("--stalls", type=int, nargs="?", const=1, metavar="SEED",
                         help="stop a random daemon of each script for 0.6 s about every 2 s")
-    parser.add_argument("--list", action="store_true", help="list the suites and exit")
+    parser.add_argument("--list", action="store_true",
+                        help="list the suites, with --full also where each last passed, and exit")
     parser.add_argument("--no-install", action="store_true", help="do not install packages")
     parser.add_argument("--out", default=os.path.join(ROOT, "out"),
                         help="directory for builds and logs (default: out)")
@@ -53,6 +67,11 @@ def options():
         parser.error("--jobs must be at least 1")
     if args.quick and args.full:
         parser.error("--quick has no long form")
+    if args.resume and (not args.full or args.stalls is not None):
+        parser.error("--resume needs --full, and no --stalls: only such runs are recorded")
+    if args.resume and history.clean_commit() is None:
+        parser.error("--resume needs a clone without changes, as results belong to a commit; "
+                     "see `git status`")
     args.out = os.path.abspath(args.out)
     return args
 
@@ -63,10 +82,16 @@ def selection(args):
         return "quick tier", quick.SUITES
     if args.suite:
         return "selected suites", [s for s in suites.SUITES.values() if s.name in args.suite]
-    tier = "slow" if args.slow else "nightly" if args.nightly else "default"
-    if args.full and tier == "default":
-        return "full tier", list(suites.SUITES.values())
-    return f"{tier} tier", [s for s in suites.SUITES.values() if s.tier == tier]
+    tiers = ("default", "ci", "full")[:2 if args.ci else 3 if args.full else 1]
+    return f"{tiers[-1]} tier", [s for s in suites.SUITES.values() if s.tier in tiers]
+
+
+def list_suites(args):
+    """Prints them in their order."""
+    earlier = history.History(args.out)
+    for suite in suites.SUITES.values():
+        passed = f"{earlier.last_pass(suite.name) or 'never':<10.8}" if args.full else ""
+        print(f"{suite.name:<13}{suite.tier:<9}{passed}{suite.summary}")
 
 
 def install_packages(selected, full):
@@ -90,6 +115,23 @@ def circumstances():
             f"Linux {platform.release()}, {'root' if os.geteuid() == 0 else 'ordinary user'}")
 
 
+def write_rest(args, report, earlier):
+    """Says what other runs have done, and what is left for them."""
+    if earlier and earlier.commit is None:
+        report.write("The tree differs from its commit, so results were not recorded.")
+    elif earlier:
+        report.write(f"The results are recorded in {earlier.path}; "
+                     f"{report.count(PASSED_BEFORE)} checks or suites had passed before.")
+        for check in earlier.failures():
+            report.write(f"FAILED EARLIER on this commit: {check}")
+    if left := report.left_out():
+        report.write("The deadline has left checks out. They count as neither passed nor failed. "
+                     "Run them with:")
+        report.write("    ./tests/run" + " --full" * args.full
+                     + " --resume" * bool(earlier and earlier.commit)
+                     + "".join(f" --suite {name}" for name in suites.SUITES if name in left))
+
+
 def run(args, title, selected, report):
     """Runs the suites and writes the report; returns the exit status."""
     report.write(f"Coronet tests, {title}, {'long' if args.full else 'short'} forms: "
@@ -99,7 +141,8 @@ def run(args, title, selected, report):
         report.write(f"Stalls are injected, with the seed {args.stalls}.")
         os.environ["CORONET_TEST_STALLS"] = str(args.stalls)
     started = time.monotonic()
-    session = Session(report, args.out, args.jobs, args.full)
+    earlier = history.History(args.out) if args.full and args.stalls is None else None
+    session = Session(report, args.out, args.jobs, args.full, args.deadline, earlier, args.resume)
     try:
         suites.run(session, selected)
     finally:
@@ -108,20 +151,21 @@ def run(args, title, selected, report):
     report.write(f"{time.monotonic() - started:.0f} s in all, and {sum(report.cpu.values()):.0f} s "
                  f"of CPU time; the report is in {report.file.name}")
     report.write(f"This run: {title}. {OTHER_TIERS}")
+    write_rest(args, report, earlier)
     passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
     strict = args.full or os.environ.get("CI") == "true"
     if not_run and strict:
         report.write("What did not run counts as a failure of this run.")
     report.write(f"{passed} passed, {failed} failed" + (f", {not_run} skipped" if not_run else ""))
-    return 1 if failed or (not_run and strict) or not passed else 0
+    is_empty = not (passed or report.count(PASSED_BEFORE))
+    return 1 if failed or (not_run and strict) or is_empty else 0
 
 
 def main():
     """Exit status as in the text at the top."""
     args = options()
     if args.list:
-        for suite in suites.SUITES.values():
-            print(f"{suite.name:<13}{suite.tier:<9}{suite.summary}")
+        list_suites(args)
         return 0
     title, selected = selection(args)
     if not args.no_install:
@@ -129,7 +173,9 @@ def main():
     # Debian keeps ip, nft and the cluster's programs in sbin, which a user's PATH lacks.
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    path = os.path.join(args.out, "report-slow.txt" if args.slow else "report.txt")
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
+    path = os.path.join(args.out, "report.txt")
     try:
         os.makedirs(args.out, exist_ok=True)
         file = open(path, "w", encoding="utf-8")

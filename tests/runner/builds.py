@@ -28,6 +28,7 @@ class Build:
     only: re.Pattern = None  # compile only what the meson tests with a matching name need
     without: tuple = ()  # of these folders, compile only what a meson test needs
     suite: str = None  # with `without`: only the meson tests of this suite count
+    programs: tuple = ()  # with `without`: compile these, and nothing for the meson tests
     incremental: bool = False  # an existing build is not configured again, unless ninja has to
     folder: str = None  # below --out; by default the name
     # The runtimes of gcc 12's ThreadSanitizer and clang 14's AddressSanitizer crash at start where
@@ -66,6 +67,25 @@ CLANG = Build("clang", "clang", OPTIMIZED)
 RELEASE = Build("release", "gcc", OPTIMIZED)
 
 
+def shipped():
+    """The product as debian/rules builds it: with its options of meson, and with Debian's flags for
+    its hardening. Of the tests it has only the two programs that the suite shipped needs."""
+    with open(os.path.join(ROOT, "debian", "rules"), encoding="utf-8") as f:
+        rules = f.read().replace("\\\n", " ")
+    options = re.findall(r"-D(?!tests=)\S+", re.search(r"\tdh_auto_configure .*", rules)[0])
+    hardening = re.search(r"DEB_BUILD_MAINT_OPTIONS = (.*)", rules)[1]
+    flags = {name: subprocess.run(["dpkg-buildflags", "--get", name], cwd=ROOT, text=True,
+                                  env={**os.environ, "DEB_BUILD_MAINT_OPTIONS": hardening},
+                                  stdout=subprocess.PIPE, check=True).stdout.strip()
+             for name in ("CFLAGS", "CPPFLAGS", "LDFLAGS")}
+    return Build("shipped", "gcc",
+                 ("-Dbuildtype=plain", *options, "-Dtests=enabled",
+                  f"-Dc_args={flags['CFLAGS']} {flags['CPPFLAGS']} -g1",
+                  f"-Dc_link_args={flags['CFLAGS']} {flags['LDFLAGS']} -g1"),
+                 without=("tests/", "perf/", "docs/", "apps/examples/", "apps/bench/"),
+                 programs=("tests/integration/vsclient", "tests/integration/ledger"))
+
+
 def introspect(path, what):
     """The answer of `meson introspect` about a build, without the second that meson takes."""
     with open(os.path.join(path, "meson-info", f"intro-{what}.json"), encoding="utf-8") as f:
@@ -97,7 +117,8 @@ def targets(path, build):
     files = [os.path.relpath(f, path) for t in introspect(path, "targets")
              if t["build_by_default"] for f in t["filename"]]
     only = build.suite and re.compile(f"^({'|'.join(test_names(path, build.suite, None))})$")
-    return [f for f in files if not f.startswith(build.without)] + test_targets(path, only)
+    return [*(f for f in files if not f.startswith(build.without)),
+            *(build.programs or test_targets(path, only))]
 
 
 def optional_parts():

@@ -7,9 +7,13 @@ import re
 import threading
 
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
+# Not begun: the deadline had come, or the check has passed in an earlier run. Neither is counted.
+LEFT_OUT, PASSED_BEFORE = "left out", "passed before"
 SHOWN_LINES = 40
 # Of each failed check, again at the end of the run: a log that was cut keeps its end.
 REPEATED_LINES = 15
+# A run that is interrupted loses the checks in progress, so none should take longer [s].
+PIECE_MAX = 3600
 
 
 @dataclasses.dataclass
@@ -59,9 +63,9 @@ class Report:
             print(text, file=self.file, flush=True)
 
     def add(self, result):
-        """Records a result, and prints it at once unless it passed."""
+        """Records a result, and prints it at once if it failed or could not run."""
         self.results.append(result)
-        if result.state != PASSED:
+        if result.state in (FAILED, NOT_RUN):
             self.write(result.describe(SHOWN_LINES))
 
     def add_cpu(self, row, seconds):
@@ -73,18 +77,26 @@ class Report:
         """Number of results in this state."""
         return sum(r.state == state for r in self.results)
 
+    def left_out(self):
+        """{suite: the names of its checks that the deadline has left out}."""
+        names = collections.defaultdict(list)
+        for r in self.results:
+            if r.state == LEFT_OUT:
+                names[r.suite].append(r.name)
+        return names
+
     def write_summary(self, order):
         """A table with a row per suite and build, then the checks that did not pass, and why."""
         groups = {}
         for r in sorted(self.results, key=lambda r: order.index(r.suite)):
             groups.setdefault((r.suite, r.build), []).append(r)
-        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>8}{:>8}"
+        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>10}{:>8}{:>8}"
         self.write()
-        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, "s", "CPU s"))
+        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, LEFT_OUT, "s", "CPU s"))
         for (suite, build), results in groups.items():
             n = collections.Counter(r.state for r in results)
             cpu = sum(s for key, s in self.cpu.items() if key[:2] == (suite, build))
-            self.write(row.format(suite, build, n[PASSED], n[FAILED], n[NOT_RUN],
+            self.write(row.format(suite, build, n[PASSED], n[FAILED], n[NOT_RUN], n[LEFT_OUT],
                                   round(sum(r.seconds for r in results)), round(cpu)))
         slowest = sorted(self.results, key=lambda r: -r.seconds)[:12]
         self.write("slowest: " + ", ".join(f"{r.suite}/{r.name} {r.seconds:.0f} s"
@@ -93,7 +105,11 @@ class Report:
             f"{suite}/{name} {s:.0f} s" for (suite, _, name), s in self.cpu.most_common(20)))
         if repeats := [f"{r.suite}/{r.name}: {part}" for r in self.results for part in r.repeats()]:
             self.write("\n    ".join([f"parts repeated after a stall: {len(repeats)}", *repeats]))
+        for suite, names in self.left_out().items():
+            self.write(f"LEFT OUT {suite}: {', '.join(names)}")
         for r in self.results:
+            if r.seconds > PIECE_MAX:
+                self.write(f"TOO LONG {r.suite}/{r.build} {r.name}: over an hour, so split it")
             if r.state == FAILED:
                 self.write(r.quote(f"FAILED {r.suite}/{r.build} {r.name}", REPEATED_LINES))
             elif r.state == NOT_RUN:

@@ -14,7 +14,7 @@ FOLDERS = {"sim": When.NOW_NICE, "spin": When.SPARE, "integration": When.POOL,
            "interop": When.POOL, "compat": When.POOL, "parity": When.POOL,
            "vm": When.GUEST, "perf": When.ALONE}
 
-# Too slow for the default tier, or in need of packages that it does not install.
+# Too slow for the suite of their folder, or in need of what it does without.
 OTHER_SUITE = {
     "sim/test_mutants.py": "mutants",
     "sim/test_swarm.py": "swarm",
@@ -26,6 +26,8 @@ OTHER_SUITE = {
     "integration/monitoring/test_serve_page.py": "browser",
     "integration/test_quickstart.py": "quickstart",
     "integration/test_quickstart_root.py": "quickstart",
+    # Debian 12's User-mode Linux does not boot on a CPU with AMX, which a host of CI may have.
+    "parity/test_gfs2.py": "gfs2",
     "vm/test_dlm.py": "vm-drivers",
     "vm/test_nbd.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
@@ -48,7 +50,7 @@ OTHER_SCHEDULE = {
     "integration/test_quickstart.py": When.NOW,
 }
 
-# These start first, in this order, so that no long script runs by itself at the end.
+# These start first within their suites, so that no long script runs by itself at the end.
 LONGEST = (
     "interop/test_corosync_merge.py",
     "compat/test_upgrade.py",  # builds the oldest release and the newest
@@ -87,11 +89,13 @@ def schedule_of(script):
     return OTHER_SCHEDULE.get(script, FOLDERS[script.split("/")[0]])
 
 
-def start(session, suite, build, script, long=True):
-    """Schedules a script on a build. long: with --full, in its long form."""
-    name = os.path.basename(script)
+def start(session, suite, build, script, long=True, only=None):
+    """Schedules a script on a build. long: with --full, in its long form. only: selects parts."""
+    # A suite that borrows scripts may take two of one name, from different folders.
+    name = os.path.basename(script) if suite_of(script) == suite else script
     path = session.require(suite, build, name)
     if path is not None:
         command = [os.path.join(ROOT, "tests", script), "--build", path]
+        command += ["--only", only] if only else []
         session.check(suite, build, name, command + ["--full"] * (session.full and long),
                       schedule_of(script))

@@ -5,13 +5,14 @@ Whatever computes runs in the calling thread, one command after the other, each 
 with real daemons mostly wait, so a pool runs several of them meanwhile. Then the guests run one at
 a time. Once the pool has ended, checks without any timing use the CPU time that the others leave:
 while meson configures, while a suite waits for its last test, and beside a guest. Checks that need
-the machine to themselves run last.
+the machine to themselves run last. All this is one stage, and a run has several.
 """
 
 import concurrent.futures
 import enum
 import functools
 import json
+import math
 import os
 import re
 import shutil
@@ -19,8 +20,9 @@ import threading
 import time
 
 import builds
+from history import WHOLE
 from processes import NICE, NICE_SPARE, Processes
-from report import FAILED, NOT_RUN, PASSED, Result
+from report import FAILED, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Result
 
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
@@ -28,6 +30,8 @@ TIMEOUT, TIMEOUT_FULL = 3600, 7200
 # A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
 # computes for 10 s can take minutes.
 MESON_TIMEOUT_FACTOR = 20
+# The long forms of these meson suites take hours together, so each test is a command of its own.
+ONE_BY_ONE = ("model", "sim", "fuzz", "libfuzzer")
 SANITIZER_ENV = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
@@ -59,17 +63,23 @@ def _meson_result(suite, build, row):
 
 
 class Session:
-    """The options and the state of one run."""
+    """The options and the state of one run.
 
-    def __init__(self, report, out, jobs, full):
+    deadline: the time.time() from which no build or check begins. history: records the results.
+    resume: skip what has passed according to it."""
+
+    def __init__(self, report, out, jobs, full, deadline=math.inf, history=None, resume=False):
         self.report, self.out, self.jobs, self.full = report, out, jobs, full
+        self.deadline, self.history, self.resume = deadline, history, resume
         self.built = {}  # name of a build: its path, or None if it failed
         self._processes = Processes()
         self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
         self._spare = concurrent.futures.ThreadPoolExecutor(1)
+        self._meson = concurrent.futures.ThreadPoolExecutor(jobs)
         self._futures = []
         self._spare_futures = []
         self._finishing = threading.Event()
+        self._closed = False
         self._later = {When.GUEST: [], When.ALONE: []}
 
     def _execute(self, row, command, long=False, nice=0, **variables):
@@ -91,10 +101,25 @@ class Session:
         would only starve the run on a busy machine."""
         return 0 if all(future.done() for future in self._futures) else NICE
 
+    def is_late(self):
+        """Whether the deadline has come."""
+        return time.time() >= self.deadline
+
+    def has_passed(self, suite, key=WHOLE):
+        """Whether a check, or the whole suite, need not run again."""
+        return self.resume and self.history.has_passed(suite, key)
+
+    def _add(self, result, key):
+        """Reports and records the result of a check. key: names the check within its suite. One
+        that an interruption has ended has not failed, so it is not recorded."""
+        self.report.add(result)
+        if self.history and not self._closed:
+            self.history.record(result.suite, key, result.state)
+
     def build(self, build):
-        """Path of a build, which the first call makes; None if that failed."""
-        if build.name in self.built:
-            return self.built[build.name]
+        """Path of a build, which the first call makes; None if that failed, or it is too late."""
+        if build.name in self.built or self.is_late():
+            return self.built.get(build.name)
         path = os.path.join(self.out, build.folder or build.name)
         self.report.write(f"  building {os.path.relpath(path)} ...")
         started = time.monotonic()
@@ -125,10 +150,11 @@ class Session:
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
 
     def require(self, suite, build, name):
-        """As build(); if the build is missing, the named check is recorded as not run."""
+        """As build(); if the build is missing, the named check counts as not run, or left out."""
         path = self.build(build)
         if path is None:
-            self.report.add(Result(suite, build.name, name, NOT_RUN,
+            state = NOT_RUN if build.name in self.built else LEFT_OUT
+            self.report.add(Result(suite, build.name, name, state,
                                    text=f"the {build.name} build is missing"))
         return path
 
@@ -143,8 +169,25 @@ class Session:
             self.report.add(Result(suite, build.name, f"all of {meson_suite}", NOT_RUN,
                                    text="they are not built: libcmocka-dev is missing"))
             return
-        self.report.write(f"  {suite}/{build.name}: {len(names)} {meson_suite} tests ...")
-        base = f"run-{suite}-{meson_suite}"
+        done = [n for n in names if self.has_passed(suite, f"{build.name}/{meson_suite}/{n}")]
+        for name in done:
+            self.report.add(Result(suite, build.name, name, PASSED_BEFORE))
+        names = [name for name in names if name not in done]
+        long = self.full and long
+        run = functools.partial(self._meson_tests, suite, build, meson_suite, long, variables)
+        if long and meson_suite in ONE_BY_ONE:
+            list(self._meson.map(run, ([name] for name in names)))
+        elif names:
+            run(names)
+
+    def _meson_tests(self, suite, build, meson_suite, long, variables, names):
+        title = names[0] if len(names) == 1 else f"{len(names)} {meson_suite} tests"
+        if self.is_late():
+            self.report.add(Result(suite, build.name, title, LEFT_OUT))
+            return
+        self.report.write(f"  {suite}/{build.name}: {title} ...")
+        path = self.built[build.name]
+        base = f"run-{suite}-{meson_suite}" + (f"-{title}" if len(names) == 1 else "")
         log = os.path.join(path, "meson-logs", base + ".json")
         if os.path.exists(log):
             os.remove(log)
@@ -153,13 +196,14 @@ class Session:
             (suite, build.name, f"all of {meson_suite}"),
             [*build.prefix(), "meson", "test", "-C", path, "--no-rebuild", "--logbase", base,
              "-t", str(scale), "--num-processes", str(self.jobs), "--suite", meson_suite, *names],
-            long=self.full and long, **variables)
+            long=long, **variables)
         rows = []
         if os.path.exists(log):
             with open(log, encoding="utf-8", errors="replace") as f:
                 rows = [json.loads(line) for line in f if line.strip()]
         for row in rows:
-            self.report.add(_meson_result(suite, build, row))
+            result = _meson_result(suite, build, row)
+            self._add(result, f"{build.name}/{meson_suite}/{result.name}")
         if len(rows) < len(names):
             self.report.add(Result(suite, build.name,
                                    f"{len(names) - len(rows)} tests left no result", FAILED,
@@ -187,9 +231,14 @@ class Session:
         run(NICE_SPARE)
 
     def _check(self, suite, build, name, command, nice=0):
+        key = f"{build.name}/{name}"
+        if (has_passed := self.has_passed(suite, key)) or self.is_late():
+            self.report.add(Result(suite, build.name, name,
+                                   PASSED_BEFORE if has_passed else LEFT_OUT))
+            return
         self.report.write(f"  {suite}/{build.name}: {name} ...")
         started = time.monotonic()
-        stem = f"{suite}-{build.name}-{name}"
+        stem = f"{suite}-{build.name}-{name}".replace("/", "-")
         kept = os.path.join(self.out, "failed", stem)
         shutil.rmtree(kept, ignore_errors=True)
         status, output = self._execute((suite, build.name, name), [*build.prefix(), *command],
@@ -203,24 +252,33 @@ class Session:
         if state == PASSED:
             self.report.write(result.describe() if self.full else result.describe().split("\n")[0],
                               terminal=False)
-        self.report.add(result)
+        self._add(result, key)
 
-    def finish(self):
-        """Waits for the pool, then runs the checks that were put off."""
+    def wait_for_pool(self):
+        """Waits until the scripts that run beside others have ended."""
         self._finishing.set()
         for future in self._futures:
             future.result()
-        for run in self._later[When.GUEST]:
-            run()
-        for future in self._spare_futures:
+
+    def finish(self, last=True):
+        """Ends a stage: waits for the pool, then runs the checks that were put off. Spare checks go
+        on beside the next stage, unless a check needs the machine to itself."""
+        self.wait_for_pool()
+        guests, alone = self._later[When.GUEST], self._later[When.ALONE]
+        while guests:
+            guests.pop(0)()
+        for future in self._spare_futures if last or alone else ():
             future.result()
-        for run in self._later[When.ALONE]:
-            run()
+        while alone:
+            alone.pop(0)()
+        self._finishing.clear()
 
     def close(self):
         """Ends whatever still runs or waits for its turn."""
-        for pool in (self._pool, self._spare):
+        self._closed = True
+        self._finishing.set()
+        for pool in (self._pool, self._spare, self._meson):
             pool.shutdown(wait=False, cancel_futures=True)
         self._processes.stop_all()
-        for pool in (self._pool, self._spare):
+        for pool in (self._pool, self._spare, self._meson):
             pool.shutdown()

@@ -1,15 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The suites: their tier, the packages they need, and what each runs besides its scripts."""
 
+import contextlib
 import dataclasses
 import glob
 import os
 import re
+import shutil
+import time
 
 import builds
+import hugepages
 import scripts
 from builds import ASAN, CLANG, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
-from report import NOT_RUN, Result
+from history import WHOLE
+from report import NOT_RUN, PASSED, PASSED_BEFORE, Result
 from session import When
 
 SYSTEMS = os.path.join(ROOT, "tests", "systems")
@@ -28,18 +33,14 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
-# These are slow under AddressSanitizer, and other tests take their paths there: the suite asan
-# leaves them to asan-slow.
-SLOW_UNDER_ASAN = re.compile(
-    "^(sim_(failover|scale|park|quorum|replica|mirror|narrow|store)|"
-    "model_(keys|votes|batch|membership_hostile)|membership_evs|cpg_sync|"
-    "durable_(direct|service)|service_(load|fitness|upgrade|failover)|ipc_killstep)$")
-QUICK_UNDER_ASAN = re.compile(f"^(?!{SLOW_UNDER_ASAN.pattern})")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
                 "integration/diagnosis/test_diagnose.py",
                 "integration/replicas/test_durable_files.py")
+# The scripts of the suite shipped, and the parts that it selects. AF_XDP loads DPDK's module.
+SHIPPED_SCRIPTS = {"integration/test_ring.py": None, "integration/test_replicas_short.py": "kills",
+                   "integration/replicas/test_durable.py": "af_xdp"}
 # The daemon "$0" has the transports that need no library, and no optional part.
 ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p' | xargs)" = \
     'transport udpu transport udp transport knet'"""
@@ -85,25 +86,28 @@ def run_sim(session):
     run_swarm(session, GCC, 100)
 
 
-def lint_new_files(session, suite, *options):
-    """Minutes of CPU time without a timeout that matters, so it runs in the background."""
-    path = session.require(suite, GCC, "tidy_new_files")
-    if path is not None:
-        session.check(suite, GCC, "tidy_new_files",
-                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path, *options],
-                      When.SPARE)
+def run_shipped(session):
+    """The packages have LTO and no per-packet assertions, unlike every other build under test.
+    Without those assertions timers cannot be stretched, so that part of the replicas stays out."""
+    if shutil.which("dpkg-buildflags") is None:
+        session.report.add(Result("shipped", "none", "all", NOT_RUN,
+                                  text="dpkg-buildflags is missing: install dpkg-dev"))
+        return
+    build = builds.shipped()
+    for script, only in SHIPPED_SCRIPTS.items():
+        scripts.start(session, "shipped", build, script, long=False, only=only)
 
 
 def run_tidy(session):
-    """All linters but clang-tidy's static analyzer."""
+    """The linters take minutes of CPU time and have no timeout that matters, so they run in the
+    background. The static analyzer follows more paths with --full."""
     deferred("tidy")(session)
-    lint_new_files(session, "tidy", "--no-analyzer")
-
-
-def run_analyzer(session):
-    """clang-tidy with its static analyzer."""
-    lint_new_files(session, "analyzer", "--linter", "clang-tidy",
-                   *(() if session.full else ("--short",)))
+    path = session.require("tidy", GCC, "tidy_new_files")
+    if path is not None:
+        session.check("tidy", GCC, "tidy_new_files",
+                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path,
+                       "--cache", os.path.join(session.out, "tidy-cache"),
+                       *(() if session.full else ("--short",))], When.SPARE)
 
 
 def run_fuzz(session):
@@ -114,22 +118,13 @@ def run_fuzz(session):
         session.meson("fuzz", LIBFUZZER, "libfuzzer")
 
 
-def sanitize(session, name, meson_suites, only):
-    """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
-    session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
-    for suite in meson_suites:
-        session.meson(name, ASAN, suite, only=only, long=suite == "fuzz",
-                      CORONET_TEST_QUICK="0" if session.full else "1")
-
-
-def run_asan_slow(session):
-    """The C tests that the suite asan leaves out."""
-    sanitize(session, "asan-slow", ("unit", "model", "sim", "integration"), SLOW_UNDER_ASAN)
-
-
 def run_asan(session):
-    """The C tests and a sample of the swarm; with --full, real daemons too."""
-    sanitize(session, "asan", ("unit", "model", "fuzz", "sim", "integration"), QUICK_UNDER_ASAN)
+    """The C tests and a sample of the swarm; with --full, real daemons too. What a sanitizer finds
+    lies in what is done, not in how often, so most forms stay short."""
+    session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
+    for suite in ("unit", "model", "fuzz", "sim", "integration"):
+        session.meson("asan", ASAN, suite, long=suite == "fuzz",
+                      CORONET_TEST_QUICK="0" if session.full else "1")
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",
@@ -255,7 +250,7 @@ class Suite:
     """A set of checks that can be run by itself."""
 
     name: str
-    tier: str  # default, slow, nightly or full
+    tier: str  # default, ci or full
     summary: str
     packages: tuple = ()  # groups of tests/packages.txt, besides build and test
     step: object = None  # a function of the session that runs what is not a script
@@ -265,8 +260,10 @@ class Suite:
 
 CLUSTER = ("cluster",)
 
-# The steps run in this order.
-SUITES = {suite.name: suite for suite in (
+# The suites in the order of their value, so that a deadline leaves out the least valuable. Guests,
+# and scripts that need the machine to themselves, run at the end of their stage. In a single stage
+# they would be the first to be left out.
+STAGES = ((
     Suite("lint", "default", "rules of the source tree", ("lint",),
           meson_suite("lint")),
     Suite("unit", "default", "one unit at a time, against fakes", (), meson_suite("unit")),
@@ -275,43 +272,47 @@ SUITES = {suite.name: suite for suite in (
     Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
-    Suite("tidy", "slow", "clang-format; the linters and the type checker on new files", ("lint",),
-          run_tidy),
-    Suite("swarm", "slow", "simulated clusters; with --full they must cover every fault", (),
-          deferred("swarm")),
-    Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
-          run_asan, packages_full=(*CLUSTER, "vm")),
-    Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
-          packages_full=CLUSTER),
-    Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
-    Suite("replicas", "slow", "the order book and the block store through faults; Python clients",
+    Suite("replicas", "ci", "the order book and the block store through faults; Python clients",
           (*CLUSTER, "python"), packages_full=("balancer", "java")),
-    Suite("disk", "slow", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
-          (*CLUSTER, "disk", "nbd"), packages_full=("failover",)),
-    Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",
-          CLUSTER),
-    Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
-    Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER, deferred("dpdk")),
-    Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
-    Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",
-          (*CLUSTER, "monitoring"), run_monitoring),
-    Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
-          (*CLUSTER, "interop"), meson_suite("interop")),
-    Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
-    Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
-    Suite("analyzer", "nightly", "clang's static analyzer on new files", ("lint",), run_analyzer),
-    Suite("headers", "nightly", "each header compiles alone", (), deferred("headers")),
-    Suite("mutants", "nightly", "the simulator must find deliberate protocol faults"),
-    Suite("spin", "nightly", "Promela models of replicas and leases", ("spin",)),
-    Suite("fuzz", "nightly", "the corpora with blind mutations; libFuzzer with --full", (),
+    Suite("shipped", "ci", "a ring and replicas, built with the options of the Debian packages",
+          (*CLUSTER, "shipped"), run_shipped),
+    Suite("vm", "ci", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("swarm", "ci", "simulated clusters; with --full they must cover every fault", (),
+          deferred("swarm")),
+    Suite("mutants", "ci", "the simulator must find deliberate protocol faults"),
+    Suite("fuzz", "ci", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),
-    Suite("asan-slow", "nightly", "the C tests that take longest under AddressSanitizer", (),
-          run_asan_slow),
-    Suite("parity", "nightly", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
+    Suite("spin", "ci", "Promela models of replicas and leases", ("spin",)),
+), (
+    Suite("asan", "ci", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
+          run_asan, packages_full=(*CLUSTER, "vm")),
+    Suite("tsan", "ci", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
+          packages_full=CLUSTER),
+    Suite("dpdk", "ci", "real daemons on DPDK's virtual devices", CLUSTER, deferred("dpdk")),
+    Suite("disk", "ci", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
+          (*CLUSTER, "disk", "nbd"), packages_full=("failover",)),
+    Suite("compat", "ci", "programs, state and daemons of the releases", (*CLUSTER, "python")),
+    Suite("interop", "ci", "with Debian's Corosync, its tools and Pacemaker",
+          (*CLUSTER, "interop"), meson_suite("interop")),
+    Suite("hostile", "ci", "real daemons against hostile clients and packets", CLUSTER),
+    Suite("faults", "ci", "real daemons with failing disks, stuck threads, each form of UDP",
+          CLUSTER),
+    Suite("system", "ci", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
+    Suite("diagnosis", "ci", "findings and the manual's procedures, over udpu and knet", CLUSTER),
+), (
+    Suite("parity", "ci", "a fault harms clients, Pacemaker and sbd no more than on Corosync",
           (*CLUSTER, "parity")),
-    Suite("quickstart", "nightly", "./quickstart as an ordinary user; with --full also as root",
+    Suite("quickstart", "ci", "./quickstart as an ordinary user; with --full also as root",
           ("disk", "dpdk", "python"), packages_full=("rdma",)),
+    Suite("monitoring", "ci", "Prometheus scrapes `coronet serve`; linters on its page",
+          (*CLUSTER, "monitoring"), run_monitoring),
+    Suite("headers", "ci", "each header compiles alone", (), deferred("headers")),
+    Suite("tidy", "ci", "clang-format; the linters and the analyzers on new files", ("lint",),
+          run_tidy),
+), (
     Suite("seeds", "full", "every simulator on seeds that the date chooses"),
+    Suite("gfs2", "full", "a fault harms GFS2 no more than on Corosync; in User-mode Linux",
+          (*CLUSTER, "parity", "gfs2")),
     Suite("large", "full", "clusters of many nodes, simulated and real; a large state", CLUSTER),
     Suite("bench", "full", "`coronet-bench suite` over ssh", (*CLUSTER, "bench")),
     Suite("arm64-syntax", "full", "the sources pass the front end of gcc for arm64", ("cross",),
@@ -332,15 +333,21 @@ SUITES = {suite.name: suite for suite in (
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),
           run_options),
     Suite("perf", "full", "the benchmarks, on a release build",
-          (*CLUSTER, "perf", "disk", "nbd"), build=RELEASE),
-)}
+          (*CLUSTER, "perf", "disk", "nbd", "vm", "parity", "gfs2"), build=RELEASE),
+))
+SUITES = {suite.name: suite for stage in STAGES for suite in stage}
 
 
-def run(session, selected):
-    """Runs these suites to their end."""
-    names = [suite.name for suite in selected]
-    chosen = [(SUITES[scripts.suite_of(s)], s) for s in scripts.find()
-              if scripts.suite_of(s) in names]
+def needs_hugepages(session, suite):
+    """Whether the suite runs the replicas' scripts, some of whose parts need hugepages."""
+    return suite.name == "replicas" or (suite.name == "asan" and session.full)
+
+
+def start_stage(session, selected):
+    """Runs the steps of these suites, and schedules their scripts."""
+    found = scripts.find()
+    chosen = [(suite, script) for suite in selected for script in found
+              if scripts.suite_of(script) == suite.name]
     # The pool is filled first, so that it works while the steps compute.
     for suite, script in chosen:
         if scripts.schedule_of(script) is When.POOL:
@@ -351,7 +358,42 @@ def run(session, selected):
         for owner, script in chosen:
             if owner is suite and scripts.schedule_of(script) is not When.POOL:
                 scripts.start(session, suite.name, suite.build, script)
+
+
+def run_stage(session, selected):
+    """Runs these suites, but for checks that go on in the background."""
+    with contextlib.ExitStack() as pages:
+        if any(needs_hugepages(session, suite) for suite in selected) and not session.is_late():
+            session.report.write(f"  with {pages.enter_context(hugepages.reserved())} hugepages")
+        start_stage(session, selected)
+        session.wait_for_pool()
+    session.finish(last=False)
+
+
+def conclude(session, name):
+    """Records whether a suite has passed whole. A build that has failed belongs to no suite, so it
+    counts against all."""
+    results = session.report.results
+    if all(r.suite != name for r in results):
+        session.report.add(Result(name, "none", "all", NOT_RUN, text="the suite has no checks"))
+    if session.history and all(r.state in (PASSED, PASSED_BEFORE) for r in results
+                               if r.suite in (name, "build")):
+        session.history.record(name, WHOLE, PASSED)
+
+
+def run(session, selected):
+    """Runs these suites to their end, or until the deadline."""
+    for suite in selected:
+        if session.has_passed(suite.name):
+            session.report.add(Result(suite.name, "none", "all", PASSED_BEFORE))
+    due = [suite for suite in selected if not session.has_passed(suite.name)]
+    started = time.monotonic()
+    for stage in STAGES:
+        names = [suite.name for suite in stage]
+        if chosen := [suite for suite in due if suite.name in names]:
+            session.report.write(f"After {time.monotonic() - started:.0f} s: "
+                                 + ", ".join(suite.name for suite in chosen))
+            run_stage(session, chosen)
     session.finish()
-    for name in names:
-        if all(r.suite != name for r in session.report.results):
-            session.report.add(Result(name, "none", "all", NOT_RUN, text="the suite has no checks"))
+    for suite in due:
+        conclude(session, suite.name)

@@ -165,6 +165,9 @@
 	X(retention_misses_new_voter, "a trim ignores a voter that was added since the snapshot") \
 	X(room_log_takes_all, "the log takes the room of the next snapshot") \
 	X(room_snapshot_late, "a snapshot is not taken early when room gets short") \
+	X(room_held_in_vain, "the log waits for a snapshot that cannot fit") \
+	X(room_wait_unreported, "a replica is ready while its log waits for a snapshot") \
+	X(room_keeps_backups_away, "a backup waits for an own snapshot that fails") \
 	X(room_spares_stay, "spare segments keep the room that a snapshot needs") \
 	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(fitness_restart_acquits, "a difference is forgotten when the peers restart") \

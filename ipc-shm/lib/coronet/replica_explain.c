@@ -148,6 +148,13 @@ static bool disk_trouble(struct text t, const char *directory, const struct cn_d
 	const char *remedy = cn_store_remedy(s->disk_error);
 	const bool waits = s->base.reason == CORONET_REASON_DISK_FULL;
 
+	if (waits && s->awaits_snapshot) {
+		add(t,
+			"Writes wait for a snapshot, which needs the room that is left. Give the "
+			"disk of %s more room.",
+			directory);
+		return false;
+	}
 	if (remedy != NULL) {
 		add(t, "The replica cannot use its directory. %s. %s", remedy,
 			waits ? "The replica then goes on." : "Then start the replica again.");

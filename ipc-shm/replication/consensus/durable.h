@@ -75,7 +75,8 @@ struct cn_durable_status {
 	struct cn_durable_ids marked;  /**< those that may have forgotten, by the last election */
 	/** The store's last explanation of damage or an error, or the cause of a final reason. */
 	const char *text;
-	int disk_error; /**< the errno behind DISK_FULL or DISK_ERROR, or 0 */
+	int disk_error;       /**< the errno behind DISK_FULL or DISK_ERROR, or 0 */
+	bool awaits_snapshot; /**< DISK_FULL: what is free is kept for the next snapshot */
 	struct cn_durable_counters counters;
 	/** The voters of a group that the node remembers, if the directory is empty. */
 	struct cn_durable_ids remembered;

@@ -39,11 +39,21 @@ void cn_durable_export_hold(struct cn_durable *d, uint64_t index)
 	d->service.hold_index = index;
 }
 
+/**
+ * The own snapshot goes first, since it frees the log. One that has failed may stay due for good,
+ * as on a small disk, and must not keep every backup away.
+ */
+static bool own_snapshot_is_next(const struct cn_durable *d)
+{
+	return !d->config.own_state && cn_durable_snapshot_is_due(d) &&
+	       (!d->snapshot.is_stuck || CN_MUTANT(room_keeps_backups_away));
+}
+
 bool cn_durable_export_begin(struct cn_durable *d, struct cn_snapshot_info *ret)
 {
 	if (d->snapshot.reader != CN_READER_NONE ||
 		(!cn_durable_is_fit(d, CN_DUTY_VOUCH) && !CN_MUTANT(fitness_uncompared_backs_up)) ||
-		(!d->config.own_state && cn_durable_snapshot_is_due(d))) {
+		own_snapshot_is_next(d)) {
 		return false;
 	}
 	d->service.export_base = d->apply.applied_len + d->log.padding;

@@ -193,6 +193,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	cn_durable_raise_safe(d, f->snapshot.point.index);
 	log->appended_len = d->snapshot.base_len + f->log_len;
 	d->room.capacity = r->capacity;
+	cn_durable_room_note_wait(d, false);
 	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
@@ -462,10 +463,13 @@ static void change(struct cn_durable *d)
 		truncate_log(d, d->catch_up.lo);
 	} else if (source(d) == NULL) {
 		log->full = false; /* nothing waits for room */
+		cn_durable_room_note_wait(d, false);
 	} else if (cn_durable_room_holds_log(d)) {
 		/* Otherwise a snapshot is about to make room. */
 		log->full = d->snapshot.is_stuck && d->snapshot.reader != CN_READER_PEER;
+		cn_durable_room_note_wait(d, true);
 	} else {
+		cn_durable_room_note_wait(d, false);
 		append(d, source(d));
 	}
 }

@@ -4,6 +4,9 @@
  * freed. When room gets short, the snapshot is therefore taken early, and the log shares out what
  * is left over the time that the snapshot takes. The commits slow down with the majority's logs,
  * and the writers get backpressure. With room to spare, nothing here has an effect.
+ *
+ * The log waits only for a snapshot that can fit. If none can, the wait would stop the writes and
+ * save nothing, so the log takes what is left.
  */
 #include "ipc-shm/replication/consensus/room.h"
 
@@ -43,10 +46,24 @@ static bool awaits_trim(const struct cn_durable_log *log)
 	       (log->io.open && log->io.request.op == CN_STORE_TRIM);
 }
 
+/** The next snapshot is taken to be as long as the last one, or as an attempt has shown since. */
+static bool snapshot_can_fit(const struct cn_durable *d)
+{
+	return d->room.capacity >= d->log.disk_len + CN_MAX(d->log.snapshot_len, d->room.least);
+}
+
 void cn_durable_room_begin(struct cn_durable *d)
 {
-	d->room = (struct cn_durable_room){
-		.capacity = d->room.capacity, .need = next_snapshot_len(d)};
+	struct cn_durable_room *r = &d->room;
+
+	r->need = next_snapshot_len(d);
+	r->copied = r->budget = r->appended = 0;
+}
+
+void cn_durable_room_note_full(struct cn_durable *d)
+{
+	/* The free space is known only to about a segment. */
+	d->room.least = d->room.copied + d->host.limits.log_min / 4;
 }
 
 bool cn_durable_room_is_short(const struct cn_durable *d)
@@ -78,11 +95,22 @@ static bool outruns_snapshot(struct cn_durable *d)
 	       free_len(d) + d->host.limits.log_min / 4 <= CN_MAX(r->need, r->copied);
 }
 
+/**
+ * A trim may yet make the snapshot fit. So may a state that has shrunk, which only an attempt can
+ * show: the log waits for the first one.
+ */
+static bool waits_in_vain(const struct cn_durable *d)
+{
+	return !snapshot_can_fit(d) && !awaits_trim(&d->log) &&
+	       (d->snapshot.file != CN_FILE_OPEN || d->snapshot.is_stuck) &&
+	       !CN_MUTANT(room_held_in_vain);
+}
+
 bool cn_durable_room_holds_log(struct cn_durable *d)
 {
 	const bool is_whole = d->apply.phase == CN_STATE_WHOLE;
 
-	if (d->config.own_state || CN_MUTANT(room_log_takes_all)) {
+	if (d->config.own_state || CN_MUTANT(room_log_takes_all) || waits_in_vain(d)) {
 		return false;
 	}
 	if (d->snapshot.file == CN_FILE_OPEN ||
@@ -98,4 +126,20 @@ bool cn_durable_room_holds_log(struct cn_durable *d)
 		return true;
 	}
 	return is_whole && snapshot_would_help(d) && cn_durable_snapshot_is_due(d);
+}
+
+/*
+ * A replica whose log stands still for room must not count as ready, or clients and probes would
+ * wait at it without a reason. The short waits that pace the log do not count.
+ */
+void cn_durable_room_note_wait(struct cn_durable *d, bool waits)
+{
+	struct cn_durable_room *r = &d->room;
+
+	if (waits && r->stalls_at == 0) {
+		r->stalls_at = d->now + cn_durable_paced(d, CN_TIME_KEEP_UP(d));
+	}
+	r->stalls_at = waits ? r->stalls_at : 0;
+	r->is_stalled =
+		waits && cn_durable_reached(d, r->stalls_at) && !CN_MUTANT(room_wait_unreported);
 }

@@ -3,13 +3,18 @@
 #ifndef CN_DURABLE_ROOM_H
 #define CN_DURABLE_ROOM_H
 
+#include "rings/base/time.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
 struct cn_durable;
 
-/** All in bytes. The last four are of the snapshot that is being written, sent or received. */
+/** Lengths are in bytes. The last four are of the snapshot that is written, sent or received. */
 struct cn_durable_room {
+	cn_ns stalls_at; /**< while an append waits: when that becomes a stall; else 0 */
+	bool is_stalled;
+	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
 	uint64_t capacity; /**< as the store has last reported it */
 	uint64_t need;     /**< its expected length */
 	uint64_t copied;   /**< of that */
@@ -19,6 +24,12 @@ struct cn_durable_room {
 
 /** A snapshot begins, for the disk or a peer, or from a peer. @role owner */
 void cn_durable_room_begin(struct cn_durable *d);
+
+/** The own snapshot has met a full disk. @role owner */
+void cn_durable_room_note_full(struct cn_durable *d);
+
+/** Notes whether the next append is waiting for a snapshot. @role owner */
+void cn_durable_room_note_wait(struct cn_durable *d, bool waits);
 
 /** @return whether a snapshot is due early, while it still has room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);

@@ -113,6 +113,9 @@ static void step_done(struct cn_durable *d, const struct cn_store_request *r)
 		d->snapshot.full = d->snapshot.received;
 		d->snapshot.is_stuck = true;
 		cn_durable_release_voters(d);
+		if (!d->snapshot.received && r->error == ENOSPC) {
+			cn_durable_room_note_full(d);
+		}
 	} else if (r->result == CN_STORE_OK && r->op == CN_STORE_SNAPSHOT_WRITE) {
 		d->snapshot.full = false;
 	}
@@ -176,6 +179,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	}
 	d->apply.rejected = false;
 	s->n_failures = 0;
+	d->room.least = 0;
 	d->fitness.has_peers_snapshot = s->received;
 	if (s->received) {
 		d->counters.snapshots_fetched++;

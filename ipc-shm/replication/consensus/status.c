@@ -67,7 +67,7 @@ enum coronet_replica_reason cn_durable_voter_reason(const struct cn_durable *d)
 	if (d->final_reason != CORONET_REASON_NONE) {
 		return d->final_reason;
 	}
-	if (d->log.full || (d->receiver.wanted && d->snapshot.full)) {
+	if (d->log.full || d->room.is_stalled || (d->receiver.wanted && d->snapshot.full)) {
 		return CORONET_REASON_DISK_FULL;
 	}
 	/* A write just before sessions begin could set no timer, and would have version 0. */
@@ -167,6 +167,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.disk_len = d->log.disk_len,
 		.text = d->text,
 		.disk_error = d->log.error,
+		.awaits_snapshot = d->room.is_stalled,
 		.commit = d->reports.known,
 		.conflict = d->versions.conflict,
 		.doubts = d->fitness.own.doubts,

@@ -151,6 +151,104 @@ static void a_log_that_waits_for_a_snapshot_is_not_full(void **state)
 	assert_reason(a, DISK_FULL);
 }
 
+/** A and B have a large state, a segment of log behind its snapshot, and so much free space. */
+static void begin_with_little_room(uint64_t free_len)
+{
+	begin(3);
+	cn_bed_stop(c);
+	for (struct cn_bed_replica *r = a; r <= b; r++) {
+		cn_durable_retain(r->d, 0);
+		r->chunk_len = 10000;
+		r->n_copies = 10 * STATE_LEN / r->chunk_len;
+	}
+	write_some(a, 20, 7000);
+	for (struct cn_bed_replica *r = a; r <= b; r++) {
+		assert_true(r->d->log.snapshot_len > 10 * STATE_LEN);
+		cn_simfs_set_capacity(r->fs, cn_simfs_used(r->fs) + free_len);
+	}
+	wipe(c);
+	c->chunk_len = a->chunk_len;
+	c->config.catch_up_rate = STATE_LEN;
+}
+
+static void write_slowly(uint32_t n, size_t len)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		const uint64_t n_done = a->n_done;
+
+		write_some(a, 1, len);
+		cn_bed_run(CN_MS(100));
+		assert_int_equal(a->n_done, n_done + 1);
+	}
+}
+
+/** The writes go on while C is refilled for ten seconds. */
+static void no_room_is_held_for_a_snapshot_that_cannot_fit(void **state)
+{
+	(void)state;
+	begin_with_little_room(7 * STATE_LEN);
+	write_some(a, 4, 7000);
+	cn_bed_run(CN_SEC(2));
+	start(c);
+	write_slowly(50, 8);
+	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
+	cn_bed_run(CN_SEC(20));
+	assert_int_equal(c->n_applied, a->n_applied);
+}
+
+/** The last snapshot would fit again, but an attempt shows that the state has outgrown the disk. */
+static void no_room_is_held_for_a_state_that_has_grown(void **state)
+{
+	(void)state;
+	begin_with_little_room(12 * STATE_LEN);
+	a->n_copies = b->n_copies = 2 * a->n_copies;
+	cn_bed_run(CN_SEC(2));
+	write_slowly(40, 60000);
+	assert_true(a->d->snapshot.is_stuck);
+}
+
+/** The snapshot fits, but leaves the log nothing while C's is sent. */
+static void a_log_that_stands_still_says_so(void **state)
+{
+	const uint64_t capacity = 40 * (uint64_t)STATE_LEN;
+	struct cn_bed_replica *donor;
+	uint64_t surplus;
+
+	(void)state;
+	begin_with_little_room(20 * STATE_LEN);
+	start(c);
+	cn_bed_run(CN_SEC(1));
+	write_some(a, 4, 7000);
+	donor = a->d->snapshot.reader == CN_READER_PEER ? a : b;
+	cn_simfs_set_capacity(donor->fs, capacity);
+	cn_bed_run(CN_SEC(2));
+	surplus = donor->d->room.capacity - donor->d->log.disk_len - donor->d->log.snapshot_len;
+	cn_simfs_set_capacity(donor->fs, capacity - surplus);
+	cn_bed_run(CN_SEC(2));
+	write_some(a, 1, 8);
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(a->n_done, 34);
+	assert_reason(donor, DISK_FULL);
+	cn_bed_run(CN_SEC(30));
+	assert_int_equal(a->n_done, 35);
+	assert_reason(donor, NONE);
+}
+
+static void a_small_disk_gives_a_backup(void **state)
+{
+	struct cn_snapshot_info info;
+
+	(void)state;
+	begin_with_little_room(12 * STATE_LEN);
+	a->n_copies *= 2;
+	cn_bed_run(CN_SEC(2));
+	for (uint32_t i = 0; i < 40 && !a->d->snapshot.is_stuck; i++) {
+		write_some(a, 1, 60000);
+	}
+	assert_true(cn_durable_snapshot_is_due(a->d));
+	assert_true(cn_durable_export_begin(a->d, &info));
+}
+
 static void spare_segments_give_way_to_a_snapshot(void **state)
 {
 	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
@@ -201,6 +299,10 @@ int main(int argc, char **argv)
 		TEST(a_small_disk_gets_its_snapshot_early),
 		TEST(the_log_for_a_peer_leaves_room),
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
+		TEST(no_room_is_held_for_a_snapshot_that_cannot_fit),
+		TEST(no_room_is_held_for_a_state_that_has_grown),
+		TEST(a_log_that_stands_still_says_so),
+		TEST(a_small_disk_gives_a_backup),
 		TEST(spare_segments_give_way_to_a_snapshot),
 		TEST(a_full_log_keeps_no_snapshot_away),
 	};

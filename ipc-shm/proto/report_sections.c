@@ -191,6 +191,26 @@ static void get_fitness(struct cn_rd *rd, struct cn_report_sections *s)
 	s->fitness.valid_until_s = get_number(rd);
 }
 
+static void put_past(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->past.differed_at);
+	for (uint32_t i = 0; i < CN_PAST_EPOCHS; i++) {
+		put_number(w, s->past.epochs[i].epoch);
+		put_number(w, s->past.epochs[i].index);
+		put_number(w, s->past.epochs[i].time_ns);
+	}
+}
+
+static void get_past(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->past.differed_at = get_number(rd);
+	for (uint32_t i = 0; i < CN_PAST_EPOCHS; i++) {
+		s->past.epochs[i].epoch = get_number(rd);
+		s->past.epochs[i].index = get_number(rd);
+		s->past.epochs[i].time_ns = get_number(rd);
+	}
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
@@ -200,6 +220,7 @@ static const struct section {
 	{CN_SECTION_LOGIC, put_logic, get_logic},
 	{CN_SECTION_FITNESS, put_fitness, get_fitness},
 	{CN_SECTION_SPANS, put_spans, get_spans},
+	{CN_SECTION_PAST, put_past, get_past},
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},
 	{CN_SECTION_REFUSALS, put_refusals, get_refusals},

@@ -14,6 +14,7 @@
 
 #include "ipc-shm/proto/report_fitness.h"
 #include "ipc-shm/proto/report_logic.h"
+#include "ipc-shm/proto/report_past.h"
 #include "rings/base/durations.h"
 
 #include <stdbool.h>
@@ -32,6 +33,7 @@ enum cn_report_section_type {
 	CN_SECTION_REFUSALS = 5,
 	CN_SECTION_ACTIVITY = 9,
 	CN_SECTION_FITNESS = 10,
+	CN_SECTION_PAST = 11,
 };
 
 enum cn_replica_time {
@@ -90,6 +92,7 @@ struct cn_report_sections {
 	struct cn_replica_activity activity;
 	struct cn_refusal_report refusals;
 	struct cn_fitness_report fitness;
+	struct cn_past_report past;
 };
 
 /** Release 0.5.0 reports no doubts, but the verdict on its replies. @role any */

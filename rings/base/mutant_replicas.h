@@ -168,6 +168,10 @@
 	X(room_held_in_vain, "the log waits for a snapshot that cannot fit") \
 	X(room_wait_unreported, "a replica is ready while its log waits for a snapshot") \
 	X(room_keeps_backups_away, "a backup waits for an own snapshot that fails") \
+	X(past_shows_no_fork, "a snapshot erases a branch that the peers' epochs refute") \
+	X(past_refutes_uncommitted, "the peers' epochs refute a log that is merely behind") \
+	X(past_unstored, "a restart forgets the epochs that began without a voter") \
+	X(past_forgets_differences, "backups are not told that a replica has differed") \
 	X(room_spares_stay, "spare segments keep the room that a snapshot needs") \
 	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(fitness_restart_acquits, "a difference is forgotten when the peers restart") \

@@ -119,6 +119,18 @@ static void confirm(struct mirror *m)
 	cn_mirror_set_diverged(&m->dir, false);
 }
 
+/**
+ * The copy does not note which replica has given its snapshot. So any snapshot from before the
+ * finding that a replica differs is replaced, or the copy might keep that replica's state.
+ */
+static bool may_have_wrong_state(const struct mirror *m)
+{
+	const struct cn_service_client *c = m->log.remote.protocol;
+
+	return c != NULL && c->follower.differed_at > c->follower.differed_before_snapshot &&
+	       c->follower.differed_at >= current_of(m)->snapshot.point.index;
+}
+
 static bool begin_snapshot(struct mirror *m, const struct cn_snapshot_info *snapshot)
 {
 	const struct cn_log_point *last = &current_of(m)->last;
@@ -132,6 +144,12 @@ static bool begin_snapshot(struct mirror *m, const struct cn_snapshot_info *snap
 	}
 	if (snapshot->point.index == last->index && snapshot->point.chain == last->chain) {
 		confirm(m);
+	}
+	if (may_have_wrong_state(m)) {
+		(void)cn_replica_cmd_fail(
+			"%s: a replica has differed from the others, and may have given this copy "
+			"its state. Fetching a new snapshot.",
+			m->args->directory);
 	}
 	m->fetched = 0;
 	return cn_mirror_begin_next(&m->dir, snapshot);
@@ -314,7 +332,7 @@ static bool needs_snapshot(const struct mirror *m)
 {
 	const struct cn_store_found *found;
 
-	if (m->log.remote.client == NULL) {
+	if (m->log.remote.client == NULL || may_have_wrong_state(m)) {
 		return true;
 	}
 	found = current_of(m);

@@ -8,6 +8,7 @@
 #include "ipc-shm/replication/consensus/fitness.h"
 #include "ipc-shm/replication/consensus/meter.h"
 #include "ipc-shm/replication/consensus/pace.h"
+#include "ipc-shm/replication/consensus/past.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
 #include "ipc-shm/replication/consensus/room.h"
@@ -54,6 +55,7 @@ struct cn_durable {
 	struct cn_durable_service service;
 	struct cn_durable_retention retention;
 	struct cn_durable_room room;
+	struct cn_durable_past past;
 	struct cn_durable_meter meter;
 	struct cn_durable_versions versions;
 	struct cn_durable_spans spans;

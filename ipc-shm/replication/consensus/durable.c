@@ -301,7 +301,7 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
 		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_digest_tick,
 		cn_direct_sequencer_tick, cn_durable_log_tick, cn_durable_health_tick,
-		cn_spans_tick, cn_durable_fitness_tick, cn_direct_transmit};
+		cn_spans_tick, cn_durable_fitness_tick, cn_durable_past_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->direct.late = now - cn_ns_min(now, d->wake_at);

@@ -100,6 +100,7 @@ struct cn_durable_status {
 	enum cn_replica_mode mode;
 	uint32_t sequencer;
 	struct cn_service_report service;
+	struct cn_past_report past;
 };
 
 /** @return the memory that a replica needs [bytes]. @role any */

@@ -404,6 +404,7 @@ static void update_state(struct cn_durable *d)
 			  log->state.promise <= d->election.epoch);
 		log->appending = false;
 		log->state.promise = d->election.epoch;
+		cn_durable_store_past(d);
 		log->state.committed = committed(d);
 		cn_durable_advance_vote(d, CN_VOTE_DUE);
 	}
@@ -533,6 +534,7 @@ static bool check_files(struct cn_durable *d)
 		return false;
 	}
 	cn_durable_note_positions(d);
+	cn_durable_store_past(d);
 	cn_durable_submit(d, &log->io, CN_STORE_CHECK, checked);
 	return true;
 }

@@ -64,6 +64,7 @@ void cn_durable_on_chunk(struct cn_durable *d, const struct cn_durable_msg *m)
 		return;
 	}
 	if (c->n_before == 0) {
+		cn_durable_forget_epochs(d);
 		cn_durable_file_begin(d, &c->snapshot, true);
 	}
 	cn_durable_file_add(d, m->data, m->len);
@@ -162,6 +163,12 @@ void cn_durable_receiver_tick(struct cn_durable *d)
 {
 	struct cn_durable_receiver *r = &d->receiver;
 
+	/* The snapshot would erase committed writes of which this may be the last copy. */
+	if (r->wanted && cn_durable_past_shows_fork(d)) {
+		cn_durable_receiver_give_up(d);
+		cn_durable_diverged(d);
+		return;
+	}
 	if (!r->wanted && cn_durable_current(d)) {
 		r->n_attempts = r->n_timeouts = 0;
 	}

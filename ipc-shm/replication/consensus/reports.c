@@ -75,7 +75,8 @@ static void hear_peer(
 		.commit = r->commit,
 		.clock_offset = r->clock_ns - d->host.clock(d->host.env),
 		.sync_ns = r->sync_ns,
-		.wait_ns = r->wait_ns};
+		.wait_ns = r->wait_ns,
+		.past = r->sections.past};
 	cn_durable_keep_majority_clock(d);
 }
 

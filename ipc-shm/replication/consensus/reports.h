@@ -16,6 +16,7 @@ struct cn_durable_report {
 	struct cn_commit_point commit;
 	uint64_t clock_offset; /**< its wall clock less our monotonic one; wraps */
 	cn_ns sync_ns, wait_ns;
+	struct cn_past_report past;
 };
 
 /** reports.c */

@@ -179,6 +179,7 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,
 		.applied = d->apply.point.index,
+		.differed_at = d->past.kept.report.differed_at,
 		.n_reads_done = d->reads.service.n_done,
 		.allowance = d->pace.allowance,
 		.yields = d->pace.yields_until != 0,

@@ -26,8 +26,9 @@ struct cn_durable_standing {
 	bool is_fit, vouches; /**< for CN_DUTY_SERVE, and CN_DUTY_VOUCH; ready or not */
 	bool leads; /**< it is the first choice for entries that any replica could write */
 	uint64_t incarnation;
-	uint64_t first;   /**< the lowest index of its log */
-	uint64_t applied; /**< an index */
+	uint64_t first;       /**< the lowest index of its log */
+	uint64_t applied;     /**< an index */
+	uint64_t differed_at; /**< as in struct cn_past_report */
 	uint64_t n_reads_done;
 	uint64_t allowance; /**< own operations that apply() works off in a few milliseconds */
 	bool yields;        /**< to a peer that lags, so clients' backlogs wait */

@@ -169,6 +169,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.disk_error = d->log.error,
 		.awaits_snapshot = d->room.is_stalled,
 		.commit = d->reports.known,
+		.past = d->past.kept.report,
 		.conflict = d->versions.conflict,
 		.doubts = d->fitness.own.doubts,
 		.awaits_twin = cn_durable_awaits_twin(d),
@@ -197,7 +198,8 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 uint64_t cn_durable_summary(const struct cn_durable_status *s)
 {
 	/* Epochs, sets and changes only grow, so their sum changes with each. */
-	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->n_span_changes)
+	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->past.differed_at +
+		       s->n_span_changes)
 		       << 32 |
 	       s->base.reason << 24 | s->voters.n << 16 | s->base.state << 13 | s->doubts << 9 |
 	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
@@ -225,7 +227,8 @@ void cn_durable_report(
 		.warning = s->warning,
 		.mode = (uint8_t)s->mode,
 		.sequencer = s->sequencer,
-		.service = s->service};
+		.service = s->service,
+		.sections.past = s->past};
 	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);
 }
 

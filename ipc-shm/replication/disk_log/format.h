@@ -53,6 +53,7 @@ struct cn_file_header {
 			uint64_t boot[2]; /**< during which appends may be unsynced; else zero */
 			uint64_t committed;
 			uint64_t differs;
+			uint8_t past[CN_STORE_PAST_LEN];
 		} state;
 		struct {
 			struct cn_voters founders;

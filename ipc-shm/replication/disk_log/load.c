@@ -565,6 +565,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.committed = state->state.committed,
 		.differs = state->state.differs,
 	};
+	memcpy(found->state.past, state->state.past, sizeof found->state.past);
 	found->version = (uint32_t)state->version;
 	found->damaged = store->damaged;
 	found->flawed = store->options.read_only && !store->damaged && find_flaw(store);

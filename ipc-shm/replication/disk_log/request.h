@@ -16,6 +16,7 @@
 #define CN_STORE_BATCH_MAX  (1u << 20) /**< of one append [bytes] */
 #define CN_STORE_CHUNK_MAX  65536u     /**< of a snapshot [bytes] */
 #define CN_STORE_EPOCHS_MAX 64u        /**< epochs that loading reports */
+#define CN_STORE_PAST_LEN   112u       /**< [bytes] */
 #define CN_STORE_TEXT_MAX   320u       /**< of an explanation, with its NUL [bytes] */
 
 /** Why a replica may have forgotten something. The numbers are stored. */
@@ -42,6 +43,7 @@ struct cn_store_state {
 	struct cn_voters founders; /**< the voters until a snapshot or an entry names others */
 	uint64_t committed;        /**< the log is committed at least up to this index */
 	uint64_t differs;          /**< enum cn_store_difference */
+	uint8_t past[CN_STORE_PAST_LEN]; /**< kept for consensus/past.c; the store ignores it */
 };
 
 /** The program keeps this state on disk itself; the snapshot has no chunks of it. */

@@ -124,6 +124,7 @@ static enum cn_io store_state(struct cn_store *store, const struct cn_store_stat
 	header->state.founders = state->founders;
 	header->state.committed = state->committed;
 	header->state.differs = state->differs;
+	memcpy(header->state.past, state->past, sizeof state->past);
 	cn_watermark_set_unsynced(store, store->options.no_sync);
 	io = cn_store_write_state(store);
 	if (io == CN_IO_OK) {

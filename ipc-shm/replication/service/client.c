@@ -90,7 +90,8 @@ static void send_follow(struct cn_service_client *c)
 		&(struct cn_service_frame){.kind = CN_SERVICE_FOLLOW,
 			.code = with_snapshot ? CN_START_WITH_SNAPSHOT : CN_START_AT_INDEX,
 			.number = CN_FOLLOW_KNOWS_VERSIONS |
-				  (c->follower.mode == CN_FOLLOWER_WRITES ? CN_FOLLOW_MAY_SKIP : 0),
+				  (c->follower.mode == CN_FOLLOWER_WRITES ? CN_FOLLOW_MAY_SKIP
+									  : CN_FOLLOW_KEEPS_STATE),
 			.serial = c->follower.write_chain,
 			.index = c->follower.next},
 		NULL);

@@ -44,8 +44,10 @@ struct cn_service_follower {
 	uint64_t target;
 	uint64_t
 		version; /**< of the service's logic, at the last entry or snapshot that has come */
-	uint32_t n_timeouts; /**< while it waited for a snapshot */
-	uint64_t oldest;     /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
+	uint64_t differed_at; /**< of a mirror: the highest that a FOLLOWING has named, */
+	uint64_t differed_before_snapshot; /**< and what that was when its last snapshot began */
+	uint32_t n_timeouts;               /**< while it waited for a snapshot */
+	uint64_t oldest; /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
 };
 
 struct cn_service_client {

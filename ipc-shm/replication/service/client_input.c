@@ -108,6 +108,7 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 
 	if (f->kind == CN_SERVICE_FOLLOWING && o->mode != CN_FOLLOWER_OFF) {
 		o->target = o->target != 0 ? o->target : f->index;
+		o->differed_at = CN_MAX(o->differed_at, f->serial);
 		if (o->mode == CN_FOLLOWER_WRITES && f->number > o->next) {
 			o->next = f->number;
 			o->last = (struct cn_log_point){0}; /* the replica has checked the chain */
@@ -117,6 +118,7 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 
 		o->mode = CN_FOLLOWER_CHUNKS;
 		o->last = info->point;
+		o->differed_before_snapshot = o->differed_at;
 		o->version = info->protocol[CN_SNAPSHOT_VERSION];
 		o->next = o->last.index + 1;
 		ret->type = CN_CLIENT_SNAPSHOT;

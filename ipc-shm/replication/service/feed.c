@@ -48,21 +48,41 @@ static size_t put_entry(struct cn_service_connection *c, const struct cn_entry *
 	return size;
 }
 
+/** A mirror must not go on with a snapshot that may be from a replica which differs. */
+static void put_following(struct cn_service_connection *c, uint64_t first)
+{
+	c->feed.differed_at = c->feed.keeps_state ? c->server->standing.differed_at : 0;
+	put(c,
+		(struct cn_service_frame){.kind = CN_SERVICE_FOLLOWING,
+			.number = first,
+			.serial = c->feed.differed_at},
+		NULL);
+}
+
+static void tell_difference(struct cn_service_connection *c)
+{
+	if (c->feed.phase == CN_FEED_LOG && c->feed.keeps_state &&
+		c->feed.differed_at < c->server->standing.differed_at && cn_server_has_room(c)) {
+		put_following(c, 0);
+		cn_server_transmit(c);
+	}
+}
+
 /** The read has shown that this replica has all that any follower can have seen. */
 static void start(struct cn_service_connection *c)
 {
 	struct cn_service_feed *feed = &c->feed;
 	struct cn_server *s = c->server;
-	struct cn_service_frame following = {.kind = CN_SERVICE_FOLLOWING};
+	uint64_t first = 0;
 	struct cn_snapshot_info info;
 
 	if (feed->may_skip && feed->next != CORONET_FOLLOW_OLDEST &&
 		feed->next < cn_server_oldest(s) && !CN_MUTANT(follower_never_skips)) {
 		const uint64_t next = cn_durable_export_start(s->replica, feed->next, feed->chain);
 
-		following.number = feed->next = next >= cn_server_oldest(s) ? next : feed->next;
+		first = feed->next = next >= cn_server_oldest(s) ? next : feed->next;
 	}
-	put(c, following, NULL);
+	put_following(c, first);
 	feed->phase = CN_FEED_LOG;
 	if (feed->wants_snapshot) {
 		feed->next = s->standing.applied + 1;
@@ -221,6 +241,7 @@ void cn_server_feed(struct cn_server *s)
 			}
 			cn_server_transmit(c);
 		}
+		tell_difference(c);
 		is_exporting |= c->feed.phase == CN_FEED_SNAPSHOT;
 		if (c->feed.phase == CN_FEED_SNAPSHOT || c->feed.phase == CN_FEED_LOG) {
 			hold_index = CN_MIN(hold_index, c->feed.next - 1);

@@ -72,6 +72,11 @@ enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
  * `serial` is the chain of its last write, or 0.
  */
 #define CN_FOLLOW_MAY_SKIP 2u
+/**
+ * Likewise: the client keeps a snapshot. FOLLOWING's `serial` is the last index at which a replica
+ * has differed, or 0, and FOLLOWING comes again when that rises.
+ */
+#define CN_FOLLOW_KEEPS_STATE 4u
 
 /** Why a connection ends: the code of GOODBYE. */
 enum cn_service_goodbye {

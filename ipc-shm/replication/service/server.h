@@ -100,6 +100,8 @@ struct cn_service_connection {
 		bool wants_snapshot;
 		bool knows_versions;
 		bool may_skip;
+		bool keeps_state;
+		uint64_t differed_at;  /**< as in the last FOLLOWING */
 		uint64_t chain;        /**< as in FOLLOW */
 		uint64_t read;         /**< that the start waits for */
 		uint64_t next;         /**< an index */

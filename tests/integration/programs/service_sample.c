@@ -193,8 +193,8 @@ int main(int argc, char **argv)
 	sessions = CN_SESSIONS_EMPTY;
 	*state = (struct cn_store_state){{0x11, 0x22}, 1, 2, .founders = founders};
 	if (strcmp(argv[2], "unfinished") == 0) {
-		*state =
-			(struct cn_store_state){{0x11, 0x22}, 0, 0, CN_MARK_EMPTY, founders, 20, 0};
+		*state = (struct cn_store_state){
+			{0x11, 0x22}, 0, 0, CN_MARK_EMPTY, founders, 20, 0, {0}};
 	}
 	must((struct cn_store_request){.op = CN_STORE_STATE, .state = *state});
 	append_entry(CN_ENTRY_EPOCH, "", 0);

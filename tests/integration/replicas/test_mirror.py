@@ -234,6 +234,27 @@ def lost_writes(args):
         replica(g, "verify", unaware, says="is sound")
 
 
+def wrong_source(args):
+    """A backup has its state from replica 1, whose other rules show only at the first reply. It is
+    updated when that replica has been repaired, and all have restarted."""
+    with Chain(args, rate=0) as g:
+        path = g.dir / "backup"
+        g.start(1, rules=1)
+        g.start(2, 3)
+        g.running[2].wait_ready(3)
+        g.running[2].ask("load 200")
+        vsrun.wait_for(lambda: g.traces("replica1")[0][5:], PATIENCE, "nothing is written")
+        g.running[2].ask("load 0")
+        Command(g, "mirror", path, "--once", "--timeout", PATIENCE, to=g.addresses(1)).ends(0)
+        g.call(count=1, to=g.addresses(2))
+        g.waits(1, ledger.DIFFERS)
+        g.kill(*g.nodes)
+        shutil.rmtree(g.directory(1))
+        (g.dir / "replica1.trace").unlink()
+        g.start()
+        back_up(g, path, says="a replica has differed")
+
+
 def full_disk(args):
     """After a trim, the backup's file system has a little more room at each attempt."""
     with Chain(args, nodes=1, rate=0, options={"retention": 1}) as g:
@@ -272,7 +293,7 @@ def main():
     if args.full:
         parts += [(f"{name}, own state", lambda a, p=part: p(a, own=1)) for name, part in parts]
         parts += [("full disk", full_disk), ("another group", another_group)]
-    vsrun.parts(args, [*parts, ("lost writes", lost_writes)])
+    vsrun.parts(args, [*parts, ("lost writes", lost_writes), ("wrong source", wrong_source)])
 
 
 if __name__ == "__main__":

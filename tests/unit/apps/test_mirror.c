@@ -21,6 +21,7 @@ static struct fixture {
 	unsigned n_breaks;           /**< snapshots that break off */
 	bool is_trimmed;             /**< the group lacks the entry after OLD_INDEX */
 	bool takes_one_client;
+	uint64_t differed_at; /**< as the group tells it */
 	struct cn_service_client clients[2];
 	unsigned n_connects, n_begun, n_installed, n_idle_polls;
 	uint64_t sent, sent_at_install; /**< of entries [bytes] */
@@ -75,7 +76,9 @@ cs_error_t fake_coronet_client_poll(coronet_client_t client, int timeout_ms,
 	(void)cap;
 	*ret_n = 1;
 	c->follower.target = SNAPSHOT_INDEX + f.n_entries;
+	c->follower.differed_at = f.differed_at;
 	if (c->follower.mode == CN_FOLLOWER_SNAPSHOT) {
+		c->follower.differed_before_snapshot = f.differed_at;
 		c->follower.mode = ++f.n_begun > f.n_breaks ? CN_FOLLOWER_CHUNKS : c->follower.mode;
 		*events = (struct coronet_client_event){
 			.type = CN_CLIENT_SNAPSHOT, .data = &snapshot, .len = sizeof snapshot};
@@ -233,6 +236,22 @@ static void backup__snapshot_lacks_entries__old_copy_stays_until_they_come(void 
 	assert_int_equal(f.sent_at_install, 300 * MIB);
 }
 
+static void backup__replica_has_differed_since_its_snapshot__is_replaced_once(void **state)
+{
+	struct cn_store_found found = old_copy(1, 1);
+
+	(void)state;
+	found.snapshot.point.index = OLD_INDEX;
+	assert_int_equal(BACK_UP(.found = found, .differed_at = OLD_INDEX - 1), CN_CMD_OK);
+	assert_int_equal(f.n_installed, 0);
+	assert_int_equal(BACK_UP(.found = found, .differed_at = OLD_INDEX), CN_CMD_OK);
+	assert_int_equal(f.n_installed, 1);
+	(void)MIRROR(.found = found, .differed_at = SNAPSHOT_INDEX + 1);
+	assert_int_equal(f.n_installed, 1);
+	assert_int_equal(
+		BACK_UP(.found = found, .differed_at = OLD_INDEX, .n_breaks = 3), CN_CMD_FAILED);
+}
+
 static void mirror__second_client_times_out__log_goes_on_without_a_retry(void **state)
 {
 	(void)state;
@@ -248,6 +267,7 @@ int main(void)
 		cmocka_unit_test(mirror__snapshots_break_off__tries_on),
 		cmocka_unit_test(backup__log_reaches_64_mib_and_the_snapshot__is_replaced),
 		cmocka_unit_test(backup__snapshot_lacks_entries__old_copy_stays_until_they_come),
+		cmocka_unit_test(backup__replica_has_differed_since_its_snapshot__is_replaced_once),
 		cmocka_unit_test(mirror__second_client_times_out__log_goes_on_without_a_retry),
 	};
 

@@ -34,6 +34,9 @@ test('service_failover', executable('test_service_failover', 'test_service_failo
 test('service_access', executable('test_service_access', 'test_service_access.c',
     service_access_file, '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_backups', executable('test_service_backups', 'test_service_backups.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('service_load', executable('test_service_load', 'test_service_load.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

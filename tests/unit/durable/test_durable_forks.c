@@ -265,12 +265,21 @@ static void fork_before_a_snapshot(uint64_t lead)
 	write_other_branch(backup, index + lead, 60000);
 }
 
-/** The entry that would show A its fork is trimmed, so A waits for a snapshot as D does. */
+/** As at replicas of release 0.6.0, nothing is left that could show A its fork. */
+static void trim_and_forget(void)
+{
+	all_take_a_snapshot();
+	cn_durable_forget_epochs(b->d);
+	cn_durable_forget_epochs(c->d);
+	cn_bed_run(CN_SEC(2));
+}
+
+/** So A waits for a snapshot as D does. */
 static void a_fork_gives_no_snapshot(void **state)
 {
 	(void)state;
 	fork_before_a_snapshot(20);
-	all_take_a_snapshot();
+	trim_and_forget();
 	b->refuses_snapshots = c->refuses_snapshots = true;
 	start(a);
 	start(d);
@@ -280,7 +289,6 @@ static void a_fork_gives_no_snapshot(void **state)
 	b->refuses_snapshots = false;
 	cn_bed_run(CN_SEC(60));
 	assert_int_equal(d->n_applied, b->n_applied);
-	/* The limit of docs/internals/durable.md: nothing is left that could show A its fork. */
 	assert_int_equal(a->n_applied, b->n_applied);
 }
 
@@ -289,7 +297,7 @@ static void a_fork_gives_no_entries(void **state)
 {
 	(void)state;
 	fork_before_a_snapshot(20);
-	all_take_a_snapshot();
+	trim_and_forget();
 	b->refuses_snapshots = c->refuses_snapshots = true;
 	start(a);
 	cn_bed_start(d);
@@ -297,6 +305,79 @@ static void a_fork_gives_no_entries(void **state)
 	cn_bed_run(CN_SEC(60));
 	assert_int_equal(a->d->log.first, 1);
 	assert_int_equal(d->n_applied, 0);
+}
+
+/** B and C trim all that they could have in common with A, and restart often. */
+static void leave_a_far_behind(void)
+{
+	const uint64_t index = logged(b);
+
+	write_some(b, 40, 60000);
+	for (uint32_t i = 0; i < 6; i++) {
+		restart(i % 2 == 0 ? b : c);
+		cn_bed_run(CN_SEC(2));
+	}
+	all_take_a_snapshot();
+	assert_true(b->d->log.first > index + 30 && c->d->log.first > index + 30);
+}
+
+static void meet_trimmed_branch(bool has_snapshot, bool is_undated)
+{
+	struct cn_simfs *backup = write_without_c(false);
+	const uint64_t index = logged(a);
+
+	if (has_snapshot) {
+		all_take_a_snapshot();
+	}
+	cn_bed_stop(a);
+	cn_bed_restore(b, backup);
+	restart_daemons();
+	bed.reports_late = is_undated;
+	start(b);
+	start(c);
+	bed.reports_late = false;
+	leave_a_far_behind();
+	for (uint32_t i = 0; i < 2; i++) {
+		restart(a);
+		cn_bed_run(CN_SEC(5));
+		assert_reason(a, DIVERGED);
+		assert_int_equal(logged(a), index);
+	}
+	assert_int_not_equal(cn_bed_status(b).base.rollbacks, 0);
+	write_some(b, 1, 8);
+	assert_int_equal(c->n_applied, 41);
+}
+
+static void the_last_copy_is_kept_if_all_of_it_is_trimmed(void **state)
+{
+	(void)state;
+	meet_trimmed_branch(false, false);
+	cn_bed_close();
+	meet_trimmed_branch(true, false);
+	cn_bed_close();
+	meet_trimmed_branch(false, true);
+}
+
+/** A's log ends with writes that were never committed, where the others have a later epoch. */
+static void a_replica_that_is_behind_takes_the_snapshot(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_run(CN_SEC(2));
+	b->hangs = c->hangs = true;
+	write_some(a, 3, 8);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	start(b);
+	start(c);
+	leave_a_far_behind();
+	start(a);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(a, NONE);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_fetched, 1);
+	assert_int_equal(a->n_applied, b->n_applied);
+	assert_int_equal(cn_bed_status(b).base.rollbacks, 0);
 }
 
 static void expect_no_record_of_a(struct cn_bed_replica *r)
@@ -392,6 +473,8 @@ int main(int argc, char **argv)
 		ORDERED(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_fork_gives_no_snapshot),
 		TEST(a_fork_gives_no_entries),
+		TEST(the_last_copy_is_kept_if_all_of_it_is_trimmed),
+		TEST(a_replica_that_is_behind_takes_the_snapshot),
 		TEST(a_fork_as_long_as_the_history_publishes_nothing),
 		TEST(a_short_snapshot_replaces_no_commit),
 		TEST(no_snapshot_overtakes_the_search),

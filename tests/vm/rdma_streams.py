@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Long durable writes on soft RoCE with a key: behind a slow link, with delayed multicast, through
-a port that goes down, and beside nodes of older releases."""
+a kill and a port that goes down, and beside nodes of older releases."""
 
 import glob
 import os
@@ -175,6 +175,48 @@ def faults(g, build, cipher):
     return f"{text}; {served}"
 
 
+def bundles_arrive(r, writer, node):
+    """The node's long writes reach both others over bulk connections, with AES-GCM. Writes would
+    also commit without those connections, so only the counters show that they work."""
+    others, deadline = set(NODES) - {node}, time.monotonic() + PATIENCE
+    before = {i: r.stat(i, "rx_bundles") for i in others}
+    while True:
+        write(writer, 2)
+        is_direct = '"direct"' in r.g.run([r.coronet, "groups", "--json"], env=r.env(node)).text
+        if is_direct and all(r.stat(i, "rx_bundles") > before[i] for i in others):
+            break
+        r.expect(time.monotonic() < deadline,
+                 f"no bundles arrive from node {node}, or the group is not direct")
+    for i in others:
+        r.expect(r.stat(i, "rx_gcm") and not r.stat(i, "rx_drop_bundle"),
+                 f"node {i} has no AES-GCM, or has got malformed bundles")
+
+
+def killed(g, build):
+    """Node 3's daemon and replica are killed amid long writes. The others go on. The node returns,
+    catches up and streams again, and then a service loses no request."""
+    r = Ring(g, build, "streams-killed", GCM)
+    r.up()
+    writers = [r.writer(i) for i in NODES]
+    bundles_arrive(r, writers[0], 1)
+    writers[0].ask(f"load {WRITE} 2 2", "writes=")
+    writers[0].ask("report", "writes=[1-9]", repeat=True)
+    r.daemons[3].signal(signal.SIGKILL)
+    r.daemons[3].wait(PATIENCE)
+    durable_book.kill_all(writers[2:])
+    r.wait(2, (1, 2))
+    write(writers[0], 2)
+    r.start(3)
+    r.form()
+    writers[2] = r.writer(3)
+    bundles_arrive(r, writers[2], 3)
+    bundles_arrive(r, writers[0], 1)
+    served = durable_book.check_service(r, build)
+    r.end(writers)
+    ended_well(r)
+    return served
+
+
 def upgrade(g, args, version, cipher):
     """Daemons and replicas are upgraded node by node. Old and new ones write at each stage."""
     r = Ring(g, args.build, f"upgrade-{version}-{cipher}", cipher)
@@ -224,8 +266,12 @@ def filtered(g, args):
 
 def parts(g, args):
     """For vmtest.parts(). Release 0.4.0 is the first with direct datagrams."""
-    return ([(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
-             for cipher in (CBC, GCM)]
+    short = [("streams, a kill with AES-GCM", lambda: killed(g, args.build))]
+    if not args.full:
+        return short
+    return (short
+            + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
+               for cipher in (CBC, GCM)]
             + [("streams, filtered beside 0.5.0", lambda: filtered(g, args))]
             + [(f"streams, upgrade from {version}, {cipher}",
                 lambda v=version, c=cipher: upgrade(g, args, v, c))

@@ -4,9 +4,9 @@
 and back, a link down and up. --full adds data over connections, each idle strategy, a paused node
 and a partition. Clients get the configuration without a killed node with no timeout waited for.
 The kernel has nothing left of a daemon that has ended, killed or not. A node whose datagrams the
-device has stopped is heard again.
+device has stopped is heard again. Durable replicas stream long writes with AES-GCM through a kill.
 
-With --full, so is one whose address was taken away and came back. Nodes form a ring although the
+With --full, a node's address is taken away and comes back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
 Durable replicas run, also behind filters, and rdma_streams.py adds faults and older releases.
 A token's hop is measured beside perftest's one-way time
@@ -451,7 +451,7 @@ def main():
                for data in ("multicast", "rc") if args.full]
             + [("durable, filtered", lambda: durable_filtered(g, args.build)),
                ("outage", lambda: outage(g, args.build))] * args.full
-            + rdma_streams.parts(g, args) * args.full
+            + rdma_streams.parts(g, args)
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full])
 

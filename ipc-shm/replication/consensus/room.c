@@ -46,8 +46,7 @@ static bool awaits_trim(const struct cn_durable_log *log)
 	       (log->io.open && log->io.request.op == CN_STORE_TRIM);
 }
 
-/** The next snapshot is taken to be as long as the last one, or as an attempt has shown since. */
-static bool snapshot_can_fit(const struct cn_durable *d)
+bool cn_durable_room_fits_snapshot(const struct cn_durable *d)
 {
 	return d->room.capacity >= d->log.disk_len + CN_MAX(d->log.snapshot_len, d->room.least);
 }
@@ -101,7 +100,7 @@ static bool outruns_snapshot(struct cn_durable *d)
  */
 static bool waits_in_vain(const struct cn_durable *d)
 {
-	return !snapshot_can_fit(d) && !awaits_trim(&d->log) &&
+	return !cn_durable_room_fits_snapshot(d) && !awaits_trim(&d->log) &&
 	       (d->snapshot.file != CN_FILE_OPEN || d->snapshot.is_stuck) &&
 	       !CN_MUTANT(room_held_in_vain);
 }

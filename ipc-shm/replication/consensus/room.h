@@ -31,6 +31,13 @@ void cn_durable_room_note_full(struct cn_durable *d);
 /** Notes whether the next append is waiting for a snapshot. @role owner */
 void cn_durable_room_note_wait(struct cn_durable *d, bool waits);
 
+/**
+ * @return whether the next snapshot can fit, if it is as long as the last one, or as an attempt has
+ *   shown since
+ * @role owner
+ */
+bool cn_durable_room_fits_snapshot(const struct cn_durable *d);
+
 /** @return whether a snapshot is due early, while it still has room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);
 

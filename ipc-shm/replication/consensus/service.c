@@ -44,11 +44,11 @@ void cn_durable_service_tick(struct cn_durable *d)
 		d->service.proposed_in = d->election.epoch;
 		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
-	/* A slow mirror must not keep the replica from its own snapshots. */
+	/* A slow mirror must not keep the replica from its own snapshots, if those can fit. */
 	if (d->snapshot.reader == CN_READER_MIRROR && !CN_MUTANT(service_mirror_holds_log) &&
 		(d->apply.applied_len + d->log.padding >
 				d->service.export_base + cn_durable_hold_limit(d) ||
-			cn_durable_room_is_short(d))) {
+			(cn_durable_room_is_short(d) && cn_durable_room_fits_snapshot(d)))) {
 		cn_durable_snapshot_close(d);
 	}
 }

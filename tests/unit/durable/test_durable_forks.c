@@ -145,11 +145,18 @@ static void take_snapshots_at_b_and_c(void)
 	bed.limits = usual;
 }
 
+/** As at replicas of release 0.6.0, only the logs are left to show a fork. */
+static void forget_epochs(struct cn_bed_replica *r)
+{
+	cn_durable_forget_epochs(r->d);
+}
+
 /** A service manager starts A again and again, while the others trim their logs. */
 static void the_last_copy_is_kept_through_restarts(void **state)
 {
 	(void)state;
 	fork_history(3, true);
+	bed.after_turn = forget_epochs;
 	cn_bed_stop(a);
 	take_snapshots_at_b_and_c();
 	write_some(b, 100, 10000);
@@ -265,21 +272,13 @@ static void fork_before_a_snapshot(uint64_t lead)
 	write_other_branch(backup, index + lead, 60000);
 }
 
-/** As at replicas of release 0.6.0, nothing is left that could show A its fork. */
-static void trim_and_forget(void)
-{
-	all_take_a_snapshot();
-	cn_durable_forget_epochs(b->d);
-	cn_durable_forget_epochs(c->d);
-	cn_bed_run(CN_SEC(2));
-}
-
-/** So A waits for a snapshot as D does. */
+/** Nothing is left that would show A its fork, so A waits for a snapshot as D does. */
 static void a_fork_gives_no_snapshot(void **state)
 {
 	(void)state;
 	fork_before_a_snapshot(20);
-	trim_and_forget();
+	bed.after_turn = forget_epochs;
+	all_take_a_snapshot();
 	b->refuses_snapshots = c->refuses_snapshots = true;
 	start(a);
 	start(d);
@@ -297,7 +296,8 @@ static void a_fork_gives_no_entries(void **state)
 {
 	(void)state;
 	fork_before_a_snapshot(20);
-	trim_and_forget();
+	bed.after_turn = forget_epochs;
+	all_take_a_snapshot();
 	b->refuses_snapshots = c->refuses_snapshots = true;
 	start(a);
 	cn_bed_start(d);
@@ -408,6 +408,7 @@ static uint64_t meet_a_short_snapshot(bool no_sync)
 	struct cn_simfs *backup = write_without_c(no_sync);
 	const uint64_t committed = logged(a);
 
+	bed.after_turn = forget_epochs;
 	b->hangs = true;
 	write_some(a, 1, 8);
 	cn_bed_cut_off(a, true);
@@ -438,6 +439,7 @@ static void no_snapshot_overtakes_the_search(void **state)
 	const uint64_t committed = logged(a);
 
 	(void)state;
+	bed.after_turn = forget_epochs;
 	all_take_a_snapshot();
 	b->hangs = true;
 	write_some(a, 1, 8);

@@ -247,6 +247,8 @@ static void a_small_disk_gives_a_backup(void **state)
 	}
 	assert_true(cn_durable_snapshot_is_due(a->d));
 	assert_true(cn_durable_export_begin(a->d, &info));
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(a->d->snapshot.reader, CN_READER_MIRROR);
 }
 
 static void spare_segments_give_way_to_a_snapshot(void **state)

@@ -74,6 +74,7 @@ static const struct command {
 		"       coronet replica remove GROUP ID     take its vote away\n"
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
 		"       coronet replica check GROUP         compare the replicas' states\n"
+		"       coronet replica trust GROUP ID      forget that it was found to differ\n"
 		"       coronet replica upgrade GROUP [VERSION]  raise a service's version\n"
 		"       coronet replica snapshot GROUP      have all replicas take a snapshot\n"
 		"       coronet replica retire GROUP        stop reporting it as absent\n"

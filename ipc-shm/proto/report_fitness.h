@@ -16,7 +16,9 @@ enum cn_replica_doubt {
 	CN_DOUBT_DIFFERS = 1,    /**< its state or its replies, from an agreeing majority's */
 	CN_DOUBT_UNCOMPARED = 2, /**< its replay is still being compared with the peers' */
 	CN_DOUBT_HANDSHAKE = 4,  /**< the TLS handshakes of new clients fail */
-	CN_DOUBT_OUTVOTED = 8 /**< its replies have differed, in any run since they last agreed */
+	/* These bar no duty. The peers count them; see consensus/barring.h. */
+	CN_DOUBT_OUTVOTED = 8,  /**< its replies were outvoted, now or before a restart */
+	CN_DOUBT_REPLACING = 16 /**< its stored state differed, so it waits for a peer's */
 };
 
 /** Each duty is the set of doubts that bar a replica from it. */
@@ -28,9 +30,7 @@ enum cn_replica_duty {
 	/** To fire timers, give a snapshot for a backup, and be what a stop relies on. */
 	CN_DUTY_VOUCH = CN_DOUBT_DIFFERS | CN_DOUBT_UNCOMPARED,
 	/** To be sent new clients. */
-	CN_DUTY_ADMIT = CN_DOUBT_DIFFERS | CN_DOUBT_HANDSHAKE,
-	/** To acquit a peer that was outvoted, by making the same replies. */
-	CN_DUTY_ACQUIT = CN_DOUBT_OUTVOTED
+	CN_DUTY_ADMIT = CN_DOUBT_DIFFERS | CN_DOUBT_HANDSHAKE
 };
 
 struct cn_fitness_report {

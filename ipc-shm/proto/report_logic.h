@@ -19,6 +19,7 @@ enum cn_replies_verdict {
 	CN_REPLIES_AGREE = 3,
 	CN_REPLIES_UNDECIDED = 4, /**< they differ from a peer's, and no majority decides */
 	CN_REPLIES_DIFFER = 5,    /**< from those of an agreeing majority */
+	CN_REPLIES_OFF = 6,       /**< its program has set `no_reply_comparison` */
 	CN_REPLIES_N
 };
 
@@ -37,6 +38,8 @@ struct cn_spans_report {
 	uint32_t run;   /**< names the present run; 0: there is none */
 	uint64_t from;  /**< the index behind which it has sums */
 	uint64_t epoch; /**< in whose history the sums lie; 0: it has none to offer yet */
+	uint64_t asks; /**< an index at which it wants its peers' sums; or 0, as up to release 0.6.0
+			*/
 	uint32_t n_peers, n_sums;
 	struct cn_spans_finding {
 		uint32_t id, run;

@@ -154,6 +154,7 @@ static void put_spans(struct cn_wr *w, const struct cn_report_sections *s)
 		put_number(w, r->sums[i].index);
 		put_number(w, r->sums[i].sum);
 	}
+	put_number(w, r->asks);
 }
 
 static void get_spans(struct cn_rd *rd, struct cn_report_sections *s)
@@ -167,6 +168,7 @@ static void get_spans(struct cn_rd *rd, struct cn_report_sections *s)
 	r->n_sums = cn_rd_u8(rd);
 	if (r->n_peers > CN_SPANS_PEERS_MAX || r->n_sums > CN_SPANS_SUMS_MAX) {
 		*r = (struct cn_spans_report){0};
+		return;
 	}
 	for (uint32_t i = 0; i < r->n_peers; i++) {
 		r->peers[i].id = (uint32_t)get_number(rd);
@@ -177,6 +179,7 @@ static void get_spans(struct cn_rd *rd, struct cn_report_sections *s)
 		r->sums[i].index = get_number(rd);
 		r->sums[i].sum = get_number(rd);
 	}
+	r->asks = get_number(rd);
 }
 
 static void put_fitness(struct cn_wr *w, const struct cn_report_sections *s)

@@ -184,11 +184,13 @@
 	X(fitness_check_keeps_sessions, "only a report shows that a session's owner differs") \
 	X(fitness_undecided_acquits, "a check without a majority ends an earlier verdict") \
 	X(fitness_own_restart_acquits, "a restart needs a new majority against the same rules") \
-	X(fitness_outvoted_acquits, "two replicas that were outvoted acquit each other") \
+	X(fitness_outvoted_acquits, "replicas that were outvoted count as witnesses") \
 	X(fitness_uncompared_fires, "timers fire before the replay is compared") \
 	X(fitness_uncompared_backs_up, "a backup is made before the replay is compared") \
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \
-	X(fitness_check_bars_majority, "a check in which all are outvoted stops all") \
+	X(fitness_bars_majority, "findings that add up to a majority bar it") \
+	X(fitness_one_witness_suffices, "a sole voter outvotes each replica that joins") \
+	X(fitness_never_refuted, "a replica stays barred although its peers differ too") \
 	X(fitness_twin_catches_up, "a second process takes the place of a stalled voter") \
 	X(snapshot_donor_timeout_fixed, "a slow snapshot_begin() goes from donor to donor") \
 	X(snapshot_retried_for_ever, "a slow snapshot goes from replica to replica")

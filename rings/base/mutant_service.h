@@ -23,6 +23,7 @@
 	X(spans_ignore_timers, "the hash of a span leaves the timers out") \
 	X(spans_miss_the_replay, "a replica offers no sum where a peer's replay begins") \
 	X(spans_majority_need_not_agree, "a replica is the odd one although all differ") \
+	X(spans_never_ask, "under load no span has the sums of all peers") \
 	X(spans_never_pending, "a new process counts for a stop before its replies are compared") \
 	X(spans_odd_is_copy, "a replica whose replies differ counts for a stop") \
 	X(follower_never_skips, "a follower with every write is trimmed for an election") \

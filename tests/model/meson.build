@@ -1,5 +1,6 @@
 # Random operations against naive twins, and walks over all interleavings. Seeded, no clock.
 models = {
+  'model_barring': [dep_durable, dep_assert_abort],
   'model_batch': [dep_cpg_engine, dep_fake_service],
   'model_bell': [dep_rings],
   'model_desk': [dep_ipc_server, dep_fake_service],

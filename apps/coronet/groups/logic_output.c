@@ -13,6 +13,7 @@ static const struct {
 	[CN_REPLIES_AGREE] = {"agree", "replies agree"},
 	[CN_REPLIES_UNDECIDED] = {"undecided", "REPLIES DIFFER, and no majority decides"},
 	[CN_REPLIES_DIFFER] = {"differ", "REPLIES DIFFER from the majority's"},
+	[CN_REPLIES_OFF] = {"off", "replies are not compared"},
 };
 
 void cn_logic_output_print(const struct cn_status *s, const struct cn_status_replica *r, FILE *out)
@@ -61,7 +62,8 @@ struct cn_phrase cn_logic_output_undecided(
 			"The replies or timers of group \"%s\" differ at indexes %" PRIu64
 			" to %" PRIu64
 			", and no majority agrees (replicas: %s). Check that all run the same "
-			"rules, and that apply() depends on nothing but the state and the write.",
+			"rules, and that replies have no padding, stale buffer or local time; or "
+			"else set no_reply_comparison.",
 			g->name, last.first, last.last, ids.text);
 	}
 	return p;
@@ -76,7 +78,7 @@ struct cn_phrase cn_logic_output_doubts(const struct cn_status *s, const struct 
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
 		const uint32_t verdict = cn_replica_query_logic(s, r).verdict;
 
-		compares |= verdict != CN_REPLIES_UNKNOWN;
+		compares |= verdict != CN_REPLIES_UNKNOWN && verdict != CN_REPLIES_OFF;
 		if (verdict == CN_REPLIES_UNCOMPARED) {
 			cn_phrase_append(&ids, "%s%u", ids.text[0] != '\0' ? ", " : "", r->id);
 		}

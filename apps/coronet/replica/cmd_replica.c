@@ -51,6 +51,7 @@ static const struct verb {
 	{"upgrade", cn_replica_cmd_upgrade, "t", VERSION},
 	{"snapshot", cn_replica_cmd_snapshot, "t", NOTHING},
 	{"check", cn_replica_cmd_check, "t", NOTHING},
+	{"trust", cn_replica_cmd_trust, "t", ID},
 	{"retire", cn_replica_cmd_retire, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"convert", cn_replica_cmd_convert, "", NOTHING},

@@ -166,7 +166,8 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 	}
 	if (status == CN_CMD_OK && (dir.found.state.differs & CN_DIFFERS_STATE)) {
 		status = cn_replica_cmd_fail(
-			"%s: its state differed from the majority's; copy another replica",
+			"%s: its state differed from the majority's; copy another replica. If the "
+			"state is right, start this one and run coronet replica trust",
 			args->target);
 	}
 	if (status == CN_CMD_OK) {

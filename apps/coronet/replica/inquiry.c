@@ -81,6 +81,10 @@ bool cn_replica_cmd_inquire(struct cn_replica_inquiry *inquiry)
 	} else if (echo == ALONE) {
 		(void)cn_replica_cmd_fail(
 			"%s: this group has no members; see coronet groups", name);
+	} else if (echo == SILENCE && inquiry->request.change == CN_DURABLE_TRUST) {
+		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it must run, with a "
+					  "later Coronet than 0.6.0; see coronet groups",
+			name, inquiry->request.id);
 	} else if (echo == SILENCE) {
 		(void)cn_replica_cmd_fail("%s: no replica answers; they %s, or have no "
 					  "directories; see coronet groups",

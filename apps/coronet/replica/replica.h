@@ -53,6 +53,9 @@ int cn_replica_cmd_snapshot(const struct cn_replica_args *args);
 /** `coronet replica check`. @return see above @role any */
 int cn_replica_cmd_check(const struct cn_replica_args *args);
 
+/** `coronet replica trust`. @return see above @role any */
+int cn_replica_cmd_trust(const struct cn_replica_args *args);
+
 /** `coronet replica verify`. @return see above @role any */
 int cn_replica_cmd_verify(const struct cn_replica_args *args);
 

@@ -199,6 +199,11 @@ struct coronet_replica_config {
 	const char *cert_file, *private_key_file, *ca_file;
 	/** Lines of `write NAME` or `read NAME`, for the common names of clients' certificates. */
 	const char *access_file;
+	/**
+	 * For a service whose replies are not the same bytes on every replica, as with padding or
+	 * a local time. They are then not compared, so changed rules go unnoticed until a check.
+	 */
+	bool no_reply_comparison;
 };
 
 #ifdef __cplusplus

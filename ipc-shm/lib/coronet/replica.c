@@ -14,10 +14,11 @@
 #define CATCH_UP_RATE_MIN 1000000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
-/** The size of the settings in programs that were built against 0.2.0 to 0.4.0 [bytes]. */
+/** The size of the settings in programs that were built against 0.2.0 to 0.6.0 [bytes]. */
 #define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
 #define CONFIG_SIZE_0_3 offsetof(struct coronet_replica_config, digest)
 #define CONFIG_SIZE_0_4 (offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t))
+#define CONFIG_SIZE_0_6 offsetof(struct coronet_replica_config, no_reply_comparison)
 
 bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
 	const struct cn_replica_part parts[2])
@@ -169,7 +170,8 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	}
 	if (config == NULL ||
 		(config->size != sizeof c && config->size != CONFIG_SIZE_0_2 &&
-			config->size != CONFIG_SIZE_0_3 && config->size != CONFIG_SIZE_0_4)) {
+			config->size != CONFIG_SIZE_0_3 && config->size != CONFIG_SIZE_0_4 &&
+			config->size != CONFIG_SIZE_0_6)) {
 		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
 			"The settings' `size` is not one that this library knows.");
 	}

@@ -71,6 +71,9 @@ static void catching_up(struct text t, const struct cn_durable_status *s)
 			"The replica is loading a snapshot from node %" PRIu32 ", and has %" PRIu64
 			" bytes of it.",
 			s->base.donor.node, s->base.loaded);
+	} else if (s->doubts & CN_DOUBT_REPLACING) {
+		add(t, "Its stored state differed from the majority's, so it waits for a peer's. "
+		       "Start one; or, if the state is right, run `coronet replica trust`.");
 	} else if (s->lag != 0) {
 		add(t, "The replica is catching up: it is at index %" PRIu64 " of %" PRIu64 ".",
 			s->base.index, s->committed);
@@ -257,8 +260,8 @@ static void differs(struct text t, const struct cn_durable_status *s)
 		add(t,
 			"Its replies or timers at indexes %" PRIu64 " to %" PRIu64
 			" differ from the majority's. "
-			"Put the previous program back; new rules need a new version. Until then "
-			"it only votes.",
+			"Put the previous program back, or look for padding or stale buffers in "
+			"replies. It only votes.",
 			s->replies.first, s->replies.last);
 		return;
 	}

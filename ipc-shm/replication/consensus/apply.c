@@ -113,7 +113,7 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	if (d->service.sessions.state.delivered == e->index) {
 		a->last_chain = e->chain;
 	}
-	if (d->config.service && e->index > a->skip_to) {
+	if (d->config.service && !d->config.no_reply_comparison && e->index > a->skip_to) {
 		cn_spans_add(d, e->index, d->service.sessions.output - e->index);
 	}
 	if (CN_UNLIKELY(d->service.sessions.failed)) {
@@ -315,11 +315,31 @@ static void renew(struct cn_durable *d)
 	}
 	if (kept) {
 		cn_durable_adopt(d, s);
-	} else if (external || cn_durable_must_replace_state(d) || a->rejected) {
+	} else if (cn_durable_must_replace_state(d)) {
+		a->phase = CN_STATE_SUSPECT;
+	} else if (external || a->rejected) {
 		a->phase = CN_STATE_STALE;
 		cn_durable_want_snapshot(d, CN_MAX(s->point.index, 1u));
 	} else {
 		begin_restore(d);
+	}
+}
+
+/**
+ * A stored state that differed is not used, but it is kept until a peer's has arrived. If the
+ * finding ends first, the replica goes on with its own state: no peer may have one to give.
+ */
+static void await_replacement(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	if (d->fitness.has_peers_snapshot) {
+		cn_durable_discard_state(d);
+	} else if (cn_durable_must_replace_state(d)) {
+		cn_durable_want_snapshot(d, CN_MAX(d->log.snapshot.point.index, 1u));
+	} else if (d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d)) {
+		d->receiver.wanted = false;
+		a->phase = a->point.index == 0 && a->skip_to != 0 ? CN_STATE_WHOLE : CN_STATE_STALE;
 	}
 }
 
@@ -337,7 +357,10 @@ void cn_durable_apply_tick(struct cn_durable *d)
 			apply_read(d, r);
 		}
 	}
-	if (!a->io.open && !a->arrived && cn_durable_alive(d) &&
+	if (CN_UNLIKELY(a->phase == CN_STATE_SUSPECT)) {
+		await_replacement(d);
+	}
+	if (!a->io.open && !a->arrived && cn_durable_alive(d) && a->phase != CN_STATE_SUSPECT &&
 		(a->phase == CN_STATE_STALE || a->point.index < d->log.snapshot.point.index)) {
 		renew(d);
 	}

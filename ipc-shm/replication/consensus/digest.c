@@ -107,7 +107,10 @@ void cn_durable_skip_digests(struct cn_durable *d)
 	}
 }
 
-/** A check without a majority acquits nobody: only one that finds the replica equal does. */
+/**
+ * Only a check that finds a replica equal ends the finding that it differs. A check without a
+ * majority does not, or a damaged state would serve again whenever a healthy peer is down.
+ */
 static void merge(
 	struct cn_durable_verdict *kept, const struct cn_durable_verdict *v, bool repeated)
 {
@@ -115,7 +118,7 @@ static void merge(
 
 	if (kept->difference == CN_DIFFERENCE_ODD && v->difference == CN_DIFFERENCE_UNDECIDED &&
 		!CN_MUTANT(fitness_undecided_acquits)) {
-		/* A peer's repetition may follow an acquittal that this replica has missed. */
+		/* A peer's repetition may follow an "equal" that this replica has missed. */
 		kept->epoch = repeated ? kept->epoch : v->epoch;
 	} else if (is_later || (v->epoch == kept->epoch && v->difference == CN_DIFFERENCE_ODD &&
 				       kept->difference == CN_DIFFERENCE_UNDECIDED)) {
@@ -158,6 +161,15 @@ void cn_durable_on_verdicts(struct cn_durable *d, const struct cn_durable_msg *m
 		memcpy(&v, m->data + at, sizeof v);
 		keep(&d->digests, &v, m->header.id != 0);
 	}
+	d->spans.is_due = true;
+}
+
+void cn_durable_note_equal(struct cn_durable *d, uint32_t id)
+{
+	const uint64_t epoch = CN_MAX(d->election.epoch, d->log.state.promise);
+
+	keep(&d->digests, &(struct cn_durable_verdict){epoch, id, CN_DIFFERENCE_NONE}, false);
+	d->spans.is_due = true;
 }
 
 enum cn_durable_difference cn_durable_own_difference(const struct cn_durable *d)

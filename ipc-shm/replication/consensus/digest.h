@@ -30,6 +30,8 @@ void cn_durable_place_check(struct cn_durable *d, const struct cn_durable_check_
 void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Keeps the verdicts of a check, or the later ones among a peer's. @role owner */
 void cn_durable_on_verdicts(struct cn_durable *d, const struct cn_durable_msg *m);
+/** Keeps a verdict as if a check had just found this replica equal. @role owner */
+void cn_durable_note_equal(struct cn_durable *d, uint32_t id);
 /** Has the program compute the digests that are due at the last applied entry. @role owner */
 void cn_durable_take_digests(struct cn_durable *d);
 /** Entries are skipped, so the open requests get no digest. @role owner */

@@ -61,7 +61,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	d->apply.skip_to = d->apply.stored = config->own_state ? config->state_index : 0;
 	d->election.timeout = CN_TIME_ELECTION(d);
 	d->election.deadline = CN_NEVER;
-	d->fitness.own.doubts = config->service ? CN_DOUBT_UNCOMPARED : 0;
+	d->fitness.own.doubts = cn_spans_are_compared(d) ? CN_DOUBT_UNCOMPARED : 0;
 	cn_durable_service_init(d);
 	return d;
 }
@@ -271,6 +271,8 @@ void cn_durable_message(
 		cn_durable_on_upgrade_request(d, &m.request);
 	} else if (m.header.kind == CN_DURABLE_REQUEST && m.request.change == CN_DURABLE_SNAPSHOT) {
 		cn_durable_on_snapshot_request(d, &m.request);
+	} else if (m.header.kind == CN_DURABLE_REQUEST && m.request.change == CN_DURABLE_TRUST) {
+		cn_durable_on_trust(d, &m.request);
 	} else if (m.header.kind == CN_DURABLE_REQUEST) {
 		cn_durable_on_request(d, &m);
 	} else if (m.header.kind == CN_DURABLE_CHECK) {

@@ -14,36 +14,73 @@ void cn_durable_note_handshakes(
 	d->fitness.own.valid_until_s = valid_until_s;
 }
 
-/**
- * A check compares part by part, so each replica can be outvoted in some part. Half of the voters
- * are enough to uphold a verdict, or the removal of a third would end it.
- */
+/* Wrong states. */
+
+uint32_t cn_durable_voter_bit(const struct cn_voters *voters, uint32_t id)
+{
+	for (uint32_t i = 0; i < voters->n; i++) {
+		if (voters->ids[i] == id) {
+			return 1u << i;
+		}
+	}
+	return 0;
+}
+
+uint32_t cn_durable_all_voters(const struct cn_voters *voters)
+{
+	return (uint32_t)(((uint64_t)1 << voters->n) - 1);
+}
+
+uint32_t cn_durable_wrong_states(const struct cn_durable *d)
+{
+	const struct cn_voters *voters = cn_durable_known_voters(d);
+	const struct cn_durable_digests *checks = &d->digests;
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < checks->n_verdicts; i++) {
+		if (checks->verdicts[i].difference == CN_DIFFERENCE_ODD) {
+			set |= cn_durable_voter_bit(voters, checks->verdicts[i].id);
+		}
+	}
+	for (uint32_t i = 0; i < d->reports.n; i++) {
+		if (d->reports.of[i].doubts & CN_DOUBT_REPLACING) {
+			set |= cn_durable_voter_bit(voters, d->reports.of[i].id);
+		}
+	}
+	return set;
+}
+
+/** @return whether the replica with this id is barred, given that its state is wrong */
+static bool wrong_state_bars(const struct cn_durable *d, uint32_t id)
+{
+	const struct cn_voters *voters = cn_durable_known_voters(d);
+
+	return cn_barring_by_state(cn_durable_all_voters(voters),
+		cn_durable_wrong_states(d) | cn_durable_voter_bit(voters, id));
+}
+
 static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
 {
 	const struct cn_durable_digests *all = &d->digests;
-	const struct cn_voters *voters = &d->history.voters;
-	bool is_odd = false;
-	uint32_t n_odd = 0;
 
 	for (uint32_t i = 0; i < all->n_verdicts; i++) {
-		if (all->verdicts[i].difference == CN_DIFFERENCE_ODD) {
-			is_odd |= all->verdicts[i].id == id;
-			n_odd += cn_durable_is_voter(voters, all->verdicts[i].id);
+		if (all->verdicts[i].id == id && all->verdicts[i].difference == CN_DIFFERENCE_ODD) {
+			return wrong_state_bars(d, id) ? CN_DOUBT_DIFFERS : 0;
 		}
 	}
-	return is_odd && (2 * n_odd <= voters->n || CN_MUTANT(fitness_check_bars_majority))
-		       ? CN_DOUBT_DIFFERS
-		       : 0;
+	return 0;
 }
 
-void cn_durable_fitness_tick(struct cn_durable *d)
+/* The own doubts. */
+
+static void update_doubts(struct cn_durable *d)
 {
 	struct cn_durable_fitness *f = &d->fitness;
-	const uint32_t doubts =
-		cn_doubts_of_replies(d->spans.verdict.verdict) |
-		doubts_of_check(d, d->log.state.replica) |
-		(d->log.state.differs & CN_DIFFERS_REPLIES ? CN_DOUBT_OUTVOTED : 0) |
-		(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
+	const uint32_t doubts = cn_doubts_of_replies(d->spans.verdict.verdict) |
+				doubts_of_check(d, d->log.state.replica) |
+				(d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DOUBT_OUTVOTED : 0) |
+				(d->apply.phase == CN_STATE_SUSPECT ? CN_DOUBT_REPLACING : 0) |
+				(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
 
 	if (doubts != f->own.doubts) {
 		f->own.doubts = doubts;
@@ -51,7 +88,64 @@ void cn_durable_fitness_tick(struct cn_durable *d)
 	}
 }
 
-/** @return whether the state that a start would begin with differs */
+/**
+ * The operator vouches for the state, and the replica begins a new run. With the old one, the same
+ * sums would outvote it again at once. A difference in later entries still does.
+ */
+void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *request)
+{
+	cn_durable_note_equal(d, request->id);
+	if (request->id == d->log.state.replica &&
+		cn_version_request_renew(&d->fitness.trust, request->nonce)) {
+		cn_spans_end_run(d);
+		d->spans.outvoted = CN_OUTVOTED_NEVER;
+		d->log.state.differs = 0;
+		update_doubts(d);
+	}
+}
+
+/** The reply waits for the disk, so that a restart does not bring the finding back. */
+static void answer_trust(struct cn_durable *d)
+{
+	struct cn_version_request *request = &d->fitness.trust;
+
+	if (cn_version_request_is_open(d, request) && d->log.stored.differs == 0) {
+		request->outcome = CN_UPGRADE_DONE;
+		request->reply_is_due = true;
+	}
+	if (request->reply_is_due) {
+		cn_version_request_reply(d, request,
+			(struct cn_upgrade_reply){
+				.outcome = request->outcome, .id = d->log.state.replica});
+	}
+}
+
+void cn_durable_fitness_tick(struct cn_durable *d)
+{
+	update_doubts(d);
+	if (CN_UNLIKELY(d->fitness.trust.nonce != 0)) {
+		answer_trust(d);
+	}
+}
+
+/* What outlasts a restart. */
+
+void cn_durable_fitness_start(struct cn_durable *d)
+{
+	if ((d->log.state.differs & CN_DIFFERS_REPLIES) && cn_spans_are_compared(d)) {
+		d->spans.outvoted = CN_OUTVOTED_EARLIER;
+	}
+	if (d->apply.skip_to != 0 && cn_durable_must_replace_state(d)) {
+		d->apply.phase = CN_STATE_SUSPECT;
+	}
+}
+
+/**
+ * Whether the state that a start would begin with differs. A start compares only what it replays,
+ * so a snapshot would hide the difference, and the replica would serve a wrong state. Replies that
+ * differ in this run say nothing against a snapshot from before it, but a check does not show since
+ * when a state has differed.
+ */
 static bool stored_state_differs(const struct cn_durable *d)
 {
 	const uint64_t snapshot = d->log.snapshot.point.index;
@@ -63,37 +157,24 @@ static bool stored_state_differs(const struct cn_durable *d)
 	if (CN_LIKELY(cn_durable_is_fit(d, CN_DUTY_SERVE)) || CN_MUTANT(fitness_snapshot_acquits)) {
 		return false;
 	}
-	/*
-	 * A start compares only what it replays. Replies that differ in this run say nothing
-	 * against a snapshot from before it, but a check does not show since when a state has
-	 * differed.
-	 */
 	return is_known || d->config.own_state || snapshot > d->spans.from ||
 	       d->snapshot.file != CN_FILE_NONE ||
 	       (snapshot != 0 && doubts_of_check(d, d->log.state.replica) != 0);
 }
 
-static bool replies_have_differed(const struct cn_durable *d)
-{
-	const uint32_t verdict = d->spans.verdict.verdict;
-
-	return verdict == CN_REPLIES_DIFFER ||
-	       ((d->log.state.differs & CN_DIFFERS_REPLIES) && verdict != CN_REPLIES_AGREE &&
-		       !cn_durable_is_sole_voter(d));
-}
-
 uint64_t cn_durable_differences(const struct cn_durable *d)
 {
 	return (stored_state_differs(d) ? CN_DIFFERS_STATE : 0) |
-	       (replies_have_differed(d) ? CN_DIFFERS_REPLIES : 0);
+	       (d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DIFFERS_REPLIES : 0);
 }
 
 bool cn_durable_must_replace_state(const struct cn_durable *d)
 {
-	/* A sole voter has nobody to ask, and is the majority now. */
 	return (d->log.state.differs & CN_DIFFERS_STATE) && !d->fitness.has_peers_snapshot &&
-	       !cn_durable_is_sole_voter(d);
+	       wrong_state_bars(d, d->log.state.replica);
 }
+
+/* The peers. */
 
 bool cn_durable_peer_is_fit(
 	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty)

@@ -5,12 +5,30 @@
 
 #include "ipc-shm/replication/consensus/service.h"
 #include "ipc-shm/replication/consensus/state.h"
+#include "ipc-shm/replication/consensus/versions.h"
 
 struct cn_durable_fitness {
 	struct cn_fitness_report own; /**< as of the last tick */
 	enum cn_handshakes handshakes;
 	bool has_peers_snapshot; /**< the directory's snapshot was received by this process */
+	struct cn_version_request trust; /**< of `coronet replica trust` */
 };
+
+/** @return a voter's member in the sets of barring.h; 0 for any other id. @role any */
+uint32_t cn_durable_voter_bit(const struct cn_voters *voters, uint32_t id);
+
+/** @return such a set of all voters. @role any */
+uint32_t cn_durable_all_voters(const struct cn_voters *voters);
+
+/** @return cn_barring_facts.wrong_state, among the known voters. @role owner */
+uint32_t cn_durable_wrong_states(const struct cn_durable *d);
+
+/** Takes over what the directory, which has been loaded for the first time, has noted. @role owner
+ */
+void cn_durable_fitness_start(struct cn_durable *d);
+
+/** Forgets what was found against the replica that the request names. @role owner */
+void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *request);
 
 /** Judges this replica. @role owner */
 void cn_durable_fitness_tick(struct cn_durable *d);

@@ -202,9 +202,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	if (d->apply.phase == CN_STATE_UNKNOWN) {
 		d->versions.loaded = log->last.index;
 		meet_state(d);
-		if (d->apply.skip_to != 0 && cn_durable_must_replace_state(d)) {
-			cn_durable_discard_state(d);
-		}
+		cn_durable_fitness_start(d);
 	}
 	cn_durable_call_election(d, d->counters.disk_failures != 0 ? CN_ELECT_DISK : CN_ELECT_JOIN);
 }

@@ -7,17 +7,24 @@
 
 #include "ipc-shm/replication/consensus/parts.h"
 
+bool cn_spans_are_compared(const struct cn_durable *d)
+{
+	return d->config.service && !d->config.no_reply_comparison;
+}
+
 /* The own sums. */
 
 void cn_spans_end_run(struct cn_durable *d)
 {
 	struct cn_durable_spans *s = &d->spans;
 
-	if (!d->config.service) {
+	if (!cn_spans_are_compared(d)) {
 		return;
 	}
 	s->run = 0;
 	s->pending_until = 0;
+	s->asks = 0;
+	s->outvoted = s->outvoted == CN_OUTVOTED_NOW ? CN_OUTVOTED_EARLIER : s->outvoted;
 	s->verdict = (struct cn_logic_report){.verdict = CN_REPLIES_PENDING};
 	s->is_due = true;
 	s->n_changes++;
@@ -25,7 +32,7 @@ void cn_spans_end_run(struct cn_durable *d)
 		*p = (struct cn_spans_peer){.id = p->id,
 			.heard = p->heard,
 			.verdict = p->verdict,
-			.may_acquit = p->may_acquit};
+			.is_outvoted = p->is_outvoted};
 	}
 }
 
@@ -92,7 +99,7 @@ static void offer(const struct cn_durable_spans *s, uint64_t index, struct cn_sp
 	}
 }
 
-/** Offers where a run begins, and its first span that both replicas will still have for a while. */
+/** Offers an index, and the next end of a span that both replicas will still have for a while. */
 static void offer_start(const struct cn_durable_spans *s, uint64_t from, struct cn_spans_report *r)
 {
 	const uint64_t reach = (uint64_t)CN_SPAN_LEN * (CN_SPANS_KEPT - CN_SPANS_KEPT / 8);
@@ -100,6 +107,19 @@ static void offer_start(const struct cn_durable_spans *s, uint64_t from, struct 
 
 	offer(s, from, r);
 	offer(s, CN_ALIGN_UP(start, (uint64_t)CN_SPAN_LEN), r);
+}
+
+/** A report has room for one answer. The latest index serves all who ask: their spans grow. */
+static void offer_answer(const struct cn_durable_spans *s, struct cn_spans_report *r)
+{
+	uint64_t index = 0;
+
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		index = p->heard.asks <= s->last ? CN_MAX(index, p->heard.asks) : index;
+	}
+	if (index != 0) {
+		offer_start(s, index, r);
+	}
 }
 
 void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sections *ret)
@@ -112,13 +132,16 @@ void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sectio
 		return;
 	}
 	ret->logic = s->verdict;
-	if (s->verdict.verdict == CN_REPLIES_UNKNOWN) {
+	if (!cn_spans_are_compared(d)) {
+		ret->logic.verdict = CN_REPLIES_OFF;
+	} else if (s->verdict.verdict == CN_REPLIES_UNKNOWN) {
 		ret->logic.verdict = CN_REPLIES_PENDING; /* the first tick has yet to come */
 	}
 	ret->logic.version = d->service.sessions.version;
 	ret->logic.min_version = d->config.min_version;
 	ret->logic.max_version = d->config.max_version;
-	*r = (struct cn_spans_report){.run = s->run, .from = s->from, .n_peers = s->n_peers};
+	*r = (struct cn_spans_report){
+		.run = s->run, .from = s->from, .asks = s->asks, .n_peers = s->n_peers};
 	for (uint32_t i = 0; i < s->n_peers; i++) {
 		r->peers[i] = (struct cn_spans_finding){
 			s->peers[i].id, s->peers[i].heard.run, s->peers[i].match};
@@ -131,6 +154,7 @@ void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sectio
 	offer(s, s->last, r);
 	offer(s, s->last - s->last % CN_SPAN_LEN, r);
 	offer_start(s, s->from, r);
+	offer_answer(s, r);
 	for (uint32_t i = 0; i < s->n_peers && !CN_MUTANT(spans_miss_the_replay); i++) {
 		offer_start(s, s->peers[i].heard.from, r);
 	}
@@ -165,7 +189,7 @@ void cn_spans_hear(struct cn_durable *d, const struct cn_replica_report *r)
 	struct cn_durable_spans *s = &d->spans;
 	struct cn_spans_peer *p;
 
-	if (!d->config.service || r->id == d->log.state.replica ||
+	if (!cn_spans_are_compared(d) || r->id == d->log.state.replica ||
 		!cn_durable_same_group(r->commit.group, d->log.state.group) ||
 		(p = peer_of(d, r->id)) == NULL) {
 		return;
@@ -175,7 +199,9 @@ void cn_spans_hear(struct cn_durable *d, const struct cn_replica_report *r)
 		s->n_changes++;
 	}
 	p->verdict = r->sections.logic.verdict;
-	p->may_acquit = cn_is_fit(cn_doubts_of(&r->sections), CN_DUTY_ACQUIT);
+	p->is_outvoted = (cn_doubts_of(&r->sections) & CN_DOUBT_OUTVOTED) != 0;
+	s->n_changes += spans->asks != 0 && spans->asks != p->heard.asks;
+	p->heard.asks = spans->asks;
 	s->is_due = true;
 	/* A replica that stays behind would otherwise never reach the sums that it holds. */
 	if (p->sums_are_ours && p->heard.n_sums != 0 && cn_durable_epoch_is(d, p->heard.epoch)) {
@@ -192,22 +218,24 @@ static void compare_sum(struct cn_spans_peer *p, const struct cn_spans_sum *thei
 {
 	const uint64_t index = theirs->index;
 
+	p->samples[p->n_samples++] = (struct cn_spans_sample){index, theirs->sum - own};
+	if (p->match == CN_SPANS_DIFFERENT) {
+		return;
+	}
 	if (!p->has_offset) {
 		p->has_offset = true;
 		p->offset = theirs->sum - own;
 		p->own_sum = own;
-		p->lo = p->hi = index;
+		p->equal = (struct cn_span){index, index};
 	} else if (theirs->sum - own != p->offset) {
-		const uint64_t known = index < p->lo ? p->lo : p->hi;
+		const uint64_t known = index < p->equal.lo ? p->equal.lo : p->equal.hi;
 
 		p->match = CN_SPANS_DIFFERENT;
-		p->lo = CN_MIN(index, known);
-		p->hi = CN_MAX(index, known);
-	} else if (index < p->lo || index > p->hi) {
+		p->difference = (struct cn_span){CN_MIN(index, known), CN_MAX(index, known)};
+	} else if (index < p->equal.lo || index > p->equal.hi) {
 		p->match = own != p->own_sum || p->match == CN_SPANS_EQUAL ? CN_SPANS_EQUAL
 									   : CN_SPANS_SILENT;
-		p->lo = CN_MIN(index, p->lo);
-		p->hi = CN_MAX(index, p->hi);
+		p->equal = (struct cn_span){CN_MIN(index, p->equal.lo), CN_MAX(index, p->equal.hi)};
 	}
 }
 
@@ -225,7 +253,8 @@ static bool compare(struct cn_durable *d, struct cn_spans_peer *p)
 		r->sums[r->n_sums - 1].index > s->last) {
 		return false;
 	}
-	for (uint32_t i = 0; i < r->n_sums && p->match != CN_SPANS_DIFFERENT; i++) {
+	p->n_samples = 0;
+	for (uint32_t i = 0; i < r->n_sums; i++) {
 		uint64_t own;
 
 		if (sum_at(s, r->sums[i].index, &own)) {
@@ -242,8 +271,9 @@ void cn_spans_tick(struct cn_durable *d)
 {
 	struct cn_durable_spans *s = &d->spans;
 	const uint32_t before = s->verdict.verdict;
+	const uint64_t asked = s->asks;
 
-	if (!d->config.service) {
+	if (!cn_spans_are_compared(d)) {
 		return;
 	}
 	if (s->pending_until == 0 && cn_durable_current(d)) {
@@ -261,8 +291,8 @@ void cn_spans_tick(struct cn_durable *d)
 	for (struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
 		s->is_due |= !compare(d, p);
 	}
-	s->verdict = cn_spans_judge(d);
-	s->n_changes += s->verdict.verdict != before;
+	cn_spans_judge(d);
+	s->n_changes += s->verdict.verdict != before || s->asks != asked;
 	if (s->verdict.verdict == CN_REPLIES_PENDING) {
 		(void)cn_durable_reached(d, s->pending_until);
 	}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a replica concludes from its own comparisons of spans, and from those of its peers. */
+/*
+ * Turns a replica's comparisons of spans into the facts that barring.h decides on, and the
+ * decision into the verdict that the replica reports.
+ */
 #include "ipc-shm/replication/consensus/parts.h"
 
 const struct cn_spans_finding *cn_spans_finding_of(
@@ -13,115 +16,200 @@ const struct cn_spans_finding *cn_spans_finding_of(
 	return NULL;
 }
 
-static uint32_t match_by(const struct cn_spans_peer *judge, uint32_t id, uint32_t run)
+static bool has_found_different(const struct cn_spans_peer *finder, uint32_t id, uint32_t run)
 {
-	const struct cn_spans_finding *finding = cn_spans_finding_of(&judge->heard, id, run);
+	const struct cn_spans_finding *finding = cn_spans_finding_of(&finder->heard, id, run);
 
-	return finding != NULL ? finding->match : CN_SPANS_UNMATCHED;
+	return finding != NULL && finding->match == CN_SPANS_DIFFERENT;
 }
 
-/** One of the two findings may be outdated, and stays so if its replica has stopped. */
-static uint32_t match_between(const struct cn_spans_peer *a, const struct cn_spans_peer *b)
+/* The facts. */
+
+/** The facts, and for each of their bits that voter's entry, or NULL. */
+struct view {
+	struct cn_barring_facts facts;
+	const struct cn_spans_peer *peers[CN_VOTERS_MAX];
+	uint32_t n;
+};
+
+/**
+ * A peer that has restarted behind the entries that differ agrees with a faulty replica over later
+ * ones. So once a replica is outvoted, only agreement over those very entries speaks for it.
+ */
+static bool agrees(const struct cn_durable_spans *s, const struct cn_spans_peer *p)
 {
-	return CN_MAX(match_by(a, b->id, b->heard.run), match_by(b, a->id, a->heard.run));
+	return p->match == CN_SPANS_EQUAL &&
+	       (s->outvoted != CN_OUTVOTED_NOW || CN_MUTANT(fitness_restart_acquits) ||
+		       (p->equal.lo <= s->outvoted_in.lo && p->equal.hi >= s->outvoted_in.hi));
 }
 
-static bool agree(const struct cn_spans_peer *a, const struct cn_spans_peer *b)
+/** Two peers conflict if either has found so: the other's report may be older, or its last. */
+static void find_conflicts(struct view *v)
 {
-	const uint32_t match = match_between(a, b);
+	for (uint32_t i = 0; i < v->n; i++) {
+		for (uint32_t j = 0; j < v->n && v->peers[i] != NULL; j++) {
+			const struct cn_spans_peer *other = v->peers[j];
 
-	return a == b || match == CN_SPANS_SILENT || match == CN_SPANS_EQUAL ||
-	       CN_MUTANT(spans_majority_need_not_agree);
-}
-
-/** @return whether a majority differs from this replica, and agrees with that peer */
-static bool leads_majority(const struct cn_durable *d, const struct cn_spans_peer *leader)
-{
-	const struct cn_durable_spans *s = &d->spans;
-	uint32_t n = 0;
-
-	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		n += p->match == CN_SPANS_DIFFERENT &&
-		     cn_durable_is_voter(&d->history.voters, p->id) && agree(leader, p);
-	}
-	return 2 * n > d->history.voters.n;
-}
-
-/** @return whether the other voters could be a majority that agrees, or only one of them is left */
-static bool others_uphold_verdict(const struct cn_durable *d)
-{
-	const struct cn_spans_peer *const end = d->spans.peers + d->spans.n_peers;
-	const struct cn_voters *voters = &d->history.voters;
-
-	for (const struct cn_spans_peer *a = d->spans.peers; a < end; a++) {
-		uint32_t n = voters->n - cn_durable_is_voter(voters, d->log.state.replica);
-
-		for (const struct cn_spans_peer *b = d->spans.peers; b < end; b++) {
-			n -= cn_durable_is_voter(voters, b->id) &&
-			     match_between(a, b) == CN_SPANS_DIFFERENT;
+			if (other != NULL &&
+				has_found_different(v->peers[i], other->id, other->heard.run)) {
+				v->facts.conflicts[i] |= 1u << j;
+				v->facts.conflicts[j] |= 1u << i;
+			}
 		}
-		if (cn_durable_is_voter(voters, a->id) && (2 * n > voters->n || voters->n == 2)) {
+	}
+}
+
+static void gather(const struct cn_durable *d, struct view *ret)
+{
+	const struct cn_voters *voters = cn_durable_known_voters(d);
+	const struct cn_durable_spans *s = &d->spans;
+	struct cn_barring_facts *f = &ret->facts;
+
+	*ret = (struct view){.n = voters->n};
+	f->voters = cn_durable_all_voters(voters);
+	f->self = cn_durable_voter_bit(voters, d->log.state.replica);
+	f->wrong_state = cn_durable_wrong_states(d);
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		const uint32_t bit = cn_durable_voter_bit(voters, p->id);
+
+		if (bit != 0) {
+			ret->peers[__builtin_ctz(bit)] = p;
+			f->outvoted |= p->is_outvoted ? bit : 0;
+			f->differing |= p->match == CN_SPANS_DIFFERENT ? bit : 0;
+			f->agreeing |= agrees(s, p) ? bit : 0;
+		}
+	}
+	find_conflicts(ret);
+}
+
+/* The evidence. */
+
+/** @return whether the peer's sum less the own one is known at this index; and then *ret */
+static bool offset_at(const struct cn_spans_peer *p, uint64_t index, uint64_t *ret)
+{
+	if (p->has_offset && index >= p->equal.lo && index <= p->equal.hi) {
+		*ret = p->offset;
+		return true;
+	}
+	for (uint32_t i = 0; i < p->n_samples; i++) {
+		if (p->samples[i].index == index) {
+			*ret = p->samples[i].offset;
 			return true;
 		}
 	}
 	return false;
 }
 
-/** Two replicas that were outvoted with the same rules have the same replies. */
-static bool speaks_for_it(const struct cn_durable *d, const struct cn_spans_peer *p)
+/** @return the peer's hash of a span less the own one; 0 also if that is not known */
+static uint64_t deviation(const struct cn_spans_peer *p, struct cn_span span)
 {
-	return p->match == CN_SPANS_EQUAL && cn_durable_is_voter(&d->history.voters, p->id) &&
-	       (p->may_acquit || !(d->log.state.differs & CN_DIFFERS_REPLIES) ||
-		       CN_MUTANT(fitness_outvoted_acquits));
+	uint64_t before, after;
+
+	return offset_at(p, span.lo, &before) && offset_at(p, span.hi, &after) ? after - before : 0;
 }
 
-/** @return whether a majority has outvoted an earlier run, and no voter speaks for this one */
-static bool is_suspect(const struct cn_durable *d)
+/**
+ * The witnesses that have the leader's hash of a span, which this replica has not. Only their own
+ * sums at both ends count. That two peers have found no difference between them is no evidence:
+ * one of them may be loading, or they may have compared other entries.
+ */
+static uint32_t same_as(
+	const struct view *v, const struct cn_spans_peer *leader, struct cn_span span)
 {
-	const struct cn_durable_spans *s = &d->spans;
+	const uint64_t leaders = deviation(leader, span);
+	uint32_t set = 0;
 
-	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		if (speaks_for_it(d, p)) {
-			return false;
+	for (uint32_t rest = v->facts.differing & cn_barring_witnesses(&v->facts);
+		rest != 0 && leaders != 0; rest &= rest - 1) {
+		const int i = __builtin_ctz(rest);
+
+		if (deviation(v->peers[i], span) == leaders ||
+			CN_MUTANT(spans_majority_need_not_agree)) {
+			set |= 1u << i;
 		}
 	}
-	return (d->log.state.differs & CN_DIFFERS_REPLIES) && others_uphold_verdict(d) &&
-	       !CN_MUTANT(fitness_own_restart_acquits);
+	return set;
 }
+
+/** Tries the spans between the indexes at which a peer's sum is known, and keeps the shortest. */
+static void search_evidence(struct view *v, const struct cn_spans_peer *leader, struct cn_span *ret)
+{
+	uint64_t ends[CN_SPANS_SUMS_MAX + 2] = {leader->equal.lo, leader->equal.hi};
+	const uint32_t n = 2 + leader->n_samples;
+
+	for (uint32_t i = 2; i < n; i++) {
+		ends[i] = leader->samples[i - 2].index;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		for (uint32_t j = 0; j < n; j++) {
+			const struct cn_span span = {ends[i], ends[j]};
+			uint32_t set;
+
+			if (span.lo >= span.hi ||
+				(v->facts.against != 0 && span.hi - span.lo >= ret->hi - ret->lo)) {
+				continue;
+			}
+			set = same_as(v, leader, span);
+			if (cn_barring_could_outvote(&v->facts, set)) {
+				v->facts.against = set;
+				*ret = span;
+			}
+		}
+	}
+}
+
+/**
+ * Sets `against` if a majority is seen to agree. Under load each peer reports its sums at other
+ * indexes, so no span might ever have sums of them all. This replica then asks for the sums at the
+ * end of the latest difference, which every differing peer's run has reached.
+ *
+ * @return the evidence, or else a span in which some witness differs, if one does
+ */
+static struct cn_span weigh(struct cn_durable_spans *s, struct view *v)
+{
+	const uint32_t differing = v->facts.differing & cn_barring_witnesses(&v->facts);
+	const bool is_open =
+		s->outvoted != CN_OUTVOTED_NOW && cn_barring_could_outvote(&v->facts, differing);
+	struct cn_span latest = {0};
+	struct cn_span evidence = {0};
+
+	for (uint32_t rest = differing; rest != 0; rest &= rest - 1) {
+		const struct cn_spans_peer *p = v->peers[__builtin_ctz(rest)];
+
+		latest = p->difference.hi > latest.hi ? p->difference : latest;
+		if (is_open) {
+			search_evidence(v, p, &evidence);
+		}
+	}
+	s->asks = is_open && v->facts.against == 0 && !CN_MUTANT(spans_never_ask) ? latest.hi : 0;
+	return v->facts.against != 0 ? evidence : latest;
+}
+
+/* The verdict. */
 
 /** A comparison without a reply or a timer settles nothing once this replica has made one. */
 static bool is_settled(const struct cn_durable_spans *s, uint32_t id)
 {
 	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
 		if (p->id == id) {
-			return p->is_settled &&
-			       (p->match >= CN_SPANS_EQUAL || p->hi >= s->last_output);
+			return p->verdict == CN_REPLIES_OFF ||
+			       (p->is_settled && (p->match >= CN_SPANS_EQUAL ||
+							 p->equal.hi >= s->last_output));
 		}
 	}
 	return false;
 }
 
-/** @return whether a peer differs, and a voter that might settle the matter has yet to be heard */
-static bool difference_awaits_voter(const struct cn_durable *d)
+/**
+ * Whether a start's first comparison is still to come. Until then the replica fires no timer, and
+ * `coronet ok-to-stop` lets no other stop; otherwise a rolling upgrade with changed rules could go
+ * on to the next node. An absent voter is waited for only if it could decide a difference. The
+ * wait ends at `pending_until`, so that silent peers hold nothing back for good.
+ */
+static bool is_pending(const struct cn_durable *d, const struct cn_barring_facts *f)
 {
-	const struct cn_durable_spans *s = &d->spans;
-	const struct cn_voters *voters = &d->history.voters;
-	bool differs = false;
+	const struct cn_voters *voters = cn_durable_known_voters(d);
 
-	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		differs |= p->match == CN_SPANS_DIFFERENT;
-	}
-	for (uint32_t i = 0; differs && i < voters->n; i++) {
-		if (voters->ids[i] != d->log.state.replica && !is_settled(s, voters->ids[i])) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/** Without this, a script could stop the next node between a start and the first comparison. */
-static bool is_pending(const struct cn_durable *d)
-{
 	if (CN_MUTANT(spans_never_pending)) {
 		return false;
 	}
@@ -134,44 +222,69 @@ static bool is_pending(const struct cn_durable *d)
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
 		p < d->group.peers + d->group.n_peers; p++) {
-		if (p->has_upgrades && p->has_service &&
-			cn_durable_is_voter(&d->history.voters, p->id) &&
+		if (p->has_upgrades && p->has_service && cn_durable_is_voter(voters, p->id) &&
 			!is_settled(&d->spans, p->id)) {
 			return true;
 		}
 	}
-	return difference_awaits_voter(d);
+	for (uint32_t i = 0; f->differing != 0 && i < voters->n; i++) {
+		if (voters->ids[i] != d->log.state.replica &&
+			!is_settled(&d->spans, voters->ids[i])) {
+			return true;
+		}
+	}
+	return d->spans.asks != 0;
 }
 
-struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
+static struct cn_logic_report verdict_on(enum cn_replies_verdict verdict, struct cn_span span)
+{
+	return (struct cn_logic_report){.verdict = verdict, .first = span.lo + 1, .last = span.hi};
+}
+
+/**
+ * A difference is undecided once the peer has found it too, and has not found itself outvoted.
+ * Otherwise the healthy replicas would raise an alarm for each faulty one.
+ */
+static struct cn_logic_report verdict_while_serving(
+	const struct cn_durable *d, const struct view *v)
 {
 	const struct cn_durable_spans *s = &d->spans;
-	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
+	const uint32_t credible = s->outvoted == CN_OUTVOTED_NEVER
+					  ? v->facts.voters
+					  : cn_barring_witnesses(&v->facts);
 
-	/* A peer that restarts behind a snapshot has no sums that show the difference again. */
-	if (s->verdict.verdict == CN_REPLIES_DIFFER && others_uphold_verdict(d) &&
-		!CN_MUTANT(fitness_restart_acquits)) {
-		return s->verdict;
+	if (s->outvoted == CN_OUTVOTED_NOW) {
+		return verdict_on(CN_REPLIES_UNDECIDED, s->outvoted_in);
 	}
-	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
-		if (!cn_durable_is_voter(&d->history.voters, p->id)) {
-			continue;
-		}
-		if (p->match == CN_SPANS_DIFFERENT &&
-			(leads_majority(d, p) ||
-				(p->verdict != CN_REPLIES_DIFFER && is_suspect(d)))) {
-			return (struct cn_logic_report){
-				.verdict = CN_REPLIES_DIFFER, .first = p->lo + 1, .last = p->hi};
-		}
-		/* The peer may yet find that it is the one that differs. */
-		if (p->match == CN_SPANS_DIFFERENT && p->verdict != CN_REPLIES_DIFFER &&
-			p->verdict != CN_REPLIES_PENDING &&
-			match_by(p, d->log.state.replica, s->run) == CN_SPANS_DIFFERENT) {
-			ret = (struct cn_logic_report){
-				.verdict = CN_REPLIES_UNDECIDED, .first = p->lo + 1, .last = p->hi};
-		} else if (speaks_for_it(d, p) && ret.verdict == CN_REPLIES_UNCOMPARED) {
-			ret.verdict = CN_REPLIES_AGREE;
+	if (is_pending(d, &v->facts)) {
+		return (struct cn_logic_report){.verdict = CN_REPLIES_PENDING};
+	}
+	for (uint32_t rest = v->facts.differing; rest != 0; rest &= rest - 1) {
+		const struct cn_spans_peer *p = v->peers[__builtin_ctz(rest)];
+
+		if (p->verdict != CN_REPLIES_DIFFER && p->verdict != CN_REPLIES_PENDING &&
+			has_found_different(p, d->log.state.replica, s->run)) {
+			return verdict_on(CN_REPLIES_UNDECIDED, p->difference);
 		}
 	}
-	return is_pending(d) ? (struct cn_logic_report){.verdict = CN_REPLIES_PENDING} : ret;
+	return (struct cn_logic_report){.verdict = (v->facts.agreeing & credible) != 0
+							   ? CN_REPLIES_AGREE
+							   : CN_REPLIES_UNCOMPARED};
+}
+
+void cn_spans_judge(struct cn_durable *d)
+{
+	struct cn_durable_spans *s = &d->spans;
+	struct cn_span span;
+	struct view v;
+
+	gather(d, &v);
+	span = weigh(s, &v);
+	if (s->outvoted != CN_OUTVOTED_NOW) {
+		s->outvoted_in = span;
+	}
+	s->outvoted = cn_barring_next(&v.facts, s->outvoted);
+	s->verdict = cn_barring_by_replies(&v.facts, s->outvoted)
+			     ? verdict_on(CN_REPLIES_DIFFER, s->outvoted_in)
+			     : verdict_while_serving(d, &v);
 }

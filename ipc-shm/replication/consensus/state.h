@@ -225,7 +225,13 @@ struct cn_durable_snapshot {
 
 /** apply.c: the program's state. */
 struct cn_durable_apply {
-	enum { CN_STATE_UNKNOWN, CN_STATE_WHOLE, CN_STATE_STALE, CN_STATE_RESTORING } phase;
+	enum {
+		CN_STATE_UNKNOWN,
+		CN_STATE_WHOLE,
+		CN_STATE_STALE,
+		CN_STATE_RESTORING,
+		CN_STATE_SUSPECT /**< the stored state differed, and is not used; see fitness.c */
+	} phase;
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write or operation among them */

@@ -201,7 +201,7 @@ uint64_t cn_durable_summary(const struct cn_durable_status *s)
 	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->past.differed_at +
 		       s->n_span_changes)
 		       << 32 |
-	       s->base.reason << 24 | s->voters.n << 16 | s->base.state << 13 | s->doubts << 9 |
+	       s->base.reason << 24 | s->voters.n << 18 | s->base.state << 15 | s->doubts << 9 |
 	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What travels for `coronet replica upgrade` and `coronet replica snapshot`; see admin.h. */
+/* What travels for `coronet replica upgrade`, `snapshot` and `trust`; see admin.h. */
 #ifndef CN_DURABLE_UPGRADE_WIRE_H
 #define CN_DURABLE_UPGRADE_WIRE_H
 
@@ -33,7 +33,7 @@ enum cn_upgrade_outcome {
 	CN_UPGRADE_N_OUTCOMES
 };
 
-/** Each replica's reply to CN_DURABLE_UPGRADE and CN_DURABLE_SNAPSHOT. */
+/** Each replica's reply to CN_DURABLE_UPGRADE, CN_DURABLE_SNAPSHOT and CN_DURABLE_TRUST. */
 struct cn_upgrade_reply {
 	uint64_t nonce;
 	uint32_t outcome; /**< enum cn_upgrade_outcome */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The life of a request of `coronet replica upgrade` or `snapshot`, which its sender repeats. */
+/* The life of a request of `coronet replica upgrade`, `snapshot` or `trust`, which is repeated. */
 #include "ipc-shm/replication/consensus/parts.h"
 
 bool cn_version_request_renew(struct cn_version_request *request, uint64_t nonce)

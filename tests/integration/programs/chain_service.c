@@ -10,7 +10,8 @@
  * Each version from min_version to max_version hashes in its own way; `rules` changes that without
  * a version, and `timer_ms` the delay of all timers. `ballast` adds so many MiB to a snapshot, and
  * snapshot_begin() takes `snapshot_ms`. A query with data takes so many milliseconds. With `replay`
- * it only replays the directory, and prints the state.
+ * it only replays the directory, and prints the state. With `stray` each request gets a further
+ * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -26,7 +27,7 @@
 static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
-static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks;
+static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks, stray;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -68,6 +69,10 @@ static void apply(void *context, const struct coronet_write *write)
 		return;
 	}
 	reply(write->session, write->len > reply_len ? write->len : reply_len);
+	if (stray != 0) {
+		require(coronet_replica_reply(group, 0, &stray, sizeof stray) == CS_ERR_NOT_EXIST,
+			"a session has the id 0");
+	}
 	if (apply_us != 0) {
 		(void)usleep((useconds_t)apply_us);
 	}
@@ -221,6 +226,8 @@ int main(int argc, char **argv)
 	reply_len = number_of("reply_len");
 	rules = number_of("rules");
 	timer_ms = number_of("timer_ms");
+	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;
+	config.no_reply_comparison = number_of("uncompared") != 0;
 	n_chunks = CHUNKS + (number_of("ballast") << 20) / CORONET_CHUNK_MAX;
 	config.min_version = (uint32_t)number_of("min_version");
 	config.max_version = (uint32_t)number_of("max_version");

@@ -48,3 +48,6 @@ test('service_upgrade', executable('test_service_upgrade', 'test_service_upgrade
 test('service_fitness', executable('test_service_fitness', 'test_service_fitness.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_barring', executable('test_service_barring', 'test_service_barring.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

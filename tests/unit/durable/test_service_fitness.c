@@ -4,42 +4,7 @@
  * handshakes and second processes. With the arguments MUTANT PLAY it runs one.
  */
 #include "ipc-shm/replication/consensus/parts.h"
-#include "tests/unit/durable/service_steps.h"
-
-#define COMPARED CN_SEC(2)
-
-static struct cn_bed_replica *const e = &bed.replicas[4];
-
-static void restart(struct cn_bed_replica *r)
-{
-	cn_bed_stop(r);
-	start(r);
-	cn_bed_serve(COMPARED);
-}
-
-/** Has each replica take a snapshot, and trim its log. */
-static void take_snapshots(void)
-{
-	write_some(a, 40, 4000);
-	cn_bed_serve(COMPARED);
-}
-
-static void make_odd(struct cn_bed_replica *r)
-{
-	r->odd_reply = 1;
-	assert_works(x);
-	cn_bed_serve(COMPARED);
-	assert_int_equal(cn_bed_status(r).replies.verdict, CN_REPLIES_DIFFER);
-}
-
-static void begin_with_five(void)
-{
-	cn_bed_service_open(5);
-	start(d);
-	start(e);
-	start_all();
-	connect_to(x, c, CONFIG(.name = "x"));
-}
+#include "tests/unit/durable/fitness_steps.h"
 
 static bool is_ready_for_balancer(const struct cn_bed_replica *r)
 {
@@ -424,21 +389,6 @@ static void sole_voter_takes_its_odd_snapshot(void **state)
 }
 
 /* Checks. */
-
-static void tell(const struct cn_bed_replica *r, enum cn_durable_difference difference)
-{
-	const uint64_t *group = a->d->log.state.group;
-	const struct {
-		struct cn_durable_header header;
-		struct cn_durable_verdict verdict;
-	} m = {{.magic = CN_DURABLE_MAGIC,
-		       .kind = CN_DURABLE_VERDICTS,
-		       .group = {group[0], group[1]}},
-		{a->d->election.epoch, r->config.id, difference}};
-
-	cn_bed_inject(&m, sizeof m);
-	cn_bed_serve(MOMENT);
-}
 
 static void check_bars_only_a_minority(void **state)
 {

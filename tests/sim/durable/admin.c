@@ -8,7 +8,6 @@
 static void request(void *env, uint64_t arg)
 {
 	struct slot *s = &run.slots[below(run.n_slots)];
-	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
 
 	if (run.sim->closing || is_healed()) {
 		return;
@@ -22,7 +21,7 @@ static void request(void *env, uint64_t arg)
 					? CN_DURABLE_REMOVE
 					: CN_DURABLE_ADD;
 		}
-		(void)link_send(s, buf, cn_durable_request_encode(&run.request, buf), NULL, 0);
+		(void)link_send_request(s, &run.request);
 	}
 	cn_sim_at(run.sim, run.sim->now + cn_rng_scale(&run.rng, 8 * run.sim->opt.token), request,
 		env, arg);

@@ -19,13 +19,19 @@ static struct {
 
 bool compare_digest(void *context, uint64_t part, uint64_t *digest, uint64_t *next)
 {
-	const struct slot *s = context;
+	struct slot *s = context;
 
 	cn_assert(s->whole && part <= LAST_PART);
 	if (!is_healed() && chance(CN_PPM / 50)) {
 		return false;
 	}
 	*digest = s->state.hash + (s == check.odd && part == LAST_PART);
+	if (s == check.odd && part == LAST_PART) {
+		/* A sole voter is the majority, whatever its state, so the others differ. */
+		for (struct slot *t = run.slots; t < run.slots + run.n_slots; t++) {
+			t->was_faulty |= t == s || s->d->history.voters.n == 1;
+		}
+	}
 	*next = part == 0 ? LAST_PART : 0;
 	check.parts[s->idx] |= 1u << part;
 	return true;

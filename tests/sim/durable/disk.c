@@ -46,6 +46,24 @@ void disk_create(struct slot *s, uint64_t id)
 	disk_close(s, false);
 }
 
+void disk_mark_differing(struct slot *s)
+{
+	struct cn_store_found found;
+	struct cn_store_request load = {.op = CN_STORE_LOAD, .found = &found};
+	struct cn_store_request state = {.op = CN_STORE_STATE};
+
+	if (disk_open(s) != 0) {
+		return;
+	}
+	cn_store_execute(s->store, &load);
+	if (load.result == CN_STORE_OK) {
+		state.state = found.state;
+		state.state.differs = CN_DIFFERS_STATE | CN_DIFFERS_REPLIES;
+		cn_store_execute(s->store, &state);
+	}
+	disk_close(s, false);
+}
+
 /** @return false if it was interrupted, or the directory has no entry */
 static bool recover_once(struct slot *s)
 {

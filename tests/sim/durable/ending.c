@@ -5,9 +5,6 @@
  */
 #include "tests/sim/durable/parts.h"
 
-/** Until all replicas agree, at most [token timeouts]. */
-#define SETTLE_TOKENS 300u
-
 bool ending_is_live(const struct slot *s)
 {
 	return !s->node->retired && s->idle_until != CN_NEVER && (!s->spare || run.n_acked != 0);
@@ -25,7 +22,10 @@ static bool awaits_first_version(const struct cn_durable *d)
 	return cn_durable_has_opening(d) && d->apply.last_write == 0 && d->config.min_version != 0;
 }
 
-/** A replica that differs gives no snapshot, so the only state that is left may be of no use. */
+/**
+ * A faulty replica gives no snapshot, so the only state that is left may be of no use. Then no
+ * majority has every write; faulty.c tries those that do.
+ */
 static bool lacks_fit_donor(void)
 {
 	uint64_t wanted = 0;
@@ -36,11 +36,10 @@ static bool lacks_fit_donor(void)
 		if (!ending_is_live(s) || s->d == NULL) {
 			continue;
 		}
-		has_odd |= !cn_durable_is_fit(s->d, CN_DUTY_SERVE) ||
-			   (s->d->log.state.differs & CN_DIFFERS_STATE);
+		has_odd |= s->was_faulty;
 		if (s->d->receiver.wanted) {
 			wanted = CN_MAX(wanted, s->d->receiver.pull.min_index);
-		} else if (cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {
+		} else if (!s->was_faulty) {
 			offered = CN_MAX(offered, s->d->apply.point.index);
 		}
 	}
@@ -117,10 +116,8 @@ static const struct slot *straggler(void)
 		reason = cn_durable_reason(s->d);
 		first = first != NULL ? first : s;
 		has_voter |= reason == CORONET_REASON_NONE;
-		/* D13 says whether a check has named the right replica. */
 		only_follows = reason == CORONET_REASON_NOT_ADDED ||
-			       (reason == CORONET_REASON_DIFFERS &&
-				       cn_durable_own_difference(s->d) == CN_DIFFERENCE_ODD);
+			       (reason == CORONET_REASON_DIFFERS && s->was_faulty);
 		if ((!only_follows && (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
 			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
 			return s;
@@ -252,7 +249,7 @@ static void lose_own_state(struct slot *s)
 }
 
 /** Damage may come to light at any start, so each trial can leave too many replicas marked. */
-static bool settle_all(void)
+bool ending_settle_all(void)
 {
 	revive();
 	if (settle(true) || run.sim->check.n != 0) {
@@ -266,7 +263,7 @@ static bool settle_all(void)
 static void try_slow_disks(void)
 {
 	while (a_fallback_ends_soon() && run.sim->n_events < run.sim->max_events) {
-		if (!settle_all()) { /* which takes time */
+		if (!ending_settle_all()) { /* which takes time */
 			return;
 		}
 	}
@@ -303,18 +300,21 @@ void ending_run(void)
 	} else if (chance(CN_PPM / 2)) {
 		operator_stop_one();
 	}
-	if (!settle_all()) {
+	if (!ending_settle_all()) {
 		return;
 	}
 	if (has_service) {
 		upgrade_end();
-		if (!settle_all()) {
+		if (!ending_settle_all()) {
 			return;
 		}
 		service_end();
-		if (!settle_all()) {
+		if (!ending_settle_all()) {
 			return;
 		}
+	}
+	if (!faulty_end()) {
+		return;
 	}
 	if (run.own_state && chance(CN_PPM / 2)) {
 		lose_own_state(&run.slots[below(run.n_founders)]);
@@ -325,7 +325,7 @@ void ending_run(void)
 	} else if (chance(CN_PPM / 2)) {
 		datagrams_try_majority();
 	}
-	if (settle_all()) {
+	if (ending_settle_all()) {
 		run.marks[MARK_CONVERGED]++;
 		run.marks[MARK_CREATED] += run.created;
 		if (run.compares) {
@@ -333,6 +333,9 @@ void ending_run(void)
 		}
 		if (run.own_state) {
 			check_received_snapshots();
+		}
+		if (!has_service && run.sim->opt.seed % 4 == 1 && run.sim->check.n == 0) {
+			small_disks_try();
 		}
 	}
 }

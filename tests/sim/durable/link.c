@@ -422,3 +422,11 @@ void __wrap_cn_observe_event(
 		}
 	}
 }
+
+bool link_send_request(struct slot *s, const struct cn_durable_request *request)
+{
+	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
+
+	return s->d != NULL && s->pid != 0 &&
+	       link_send(s, buf, cn_durable_request_encode(request, buf), NULL, 0);
+}

@@ -45,6 +45,8 @@
 	X(EQUAL, "replicas that a check found equal amid faults") \
 	X(OMITTED, "replicas that a check could not compare") \
 	X(NAMED, "differences that were named, outlasted a restart, and were repaired") \
+	X(MINORITY_STOPPED, "stops of a minority beside faulty programs") \
+	X(SMALL_DISKS, "refills during which disks without room for a snapshot went on") \
 	X(CONVERGED, "runs that ended with all replicas equal and writing") \
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \
@@ -63,6 +65,8 @@
 	X(PUT_BACK, "old programs that were put back before the upgrade") \
 	X(OUT_OF_RANGE, "replicas that ended at a version that they lack") \
 	X(HALTED, "upgrades without a version that halted at their first node") \
+	X(TWO_FAULTY, "runs in which two faulty builds among five stayed barred") \
+	X(TRUSTED, "runs with stray bytes in replies, whose replicas were trusted again") \
 	X(CLOSED, "sessions closed") \
 	X(EXPIRED, "sessions expired") \
 	X(OVERFLOW, "sessions that ended with too many unread replies") \

@@ -56,13 +56,13 @@ void operator_recover(void)
 	}
 }
 
-static bool writes_again(void)
+bool operator_sees_writes(uint32_t tokens)
 {
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		s->last_number = 0;
 		process_wake(s, run.sim->now + 1);
 	}
-	for (uint32_t i = 0; i < WRITE_TOKENS; i++) {
+	for (uint32_t i = 0; i < tokens; i++) {
 		ending_wait(1);
 		for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 			if (s->last_number != 0 && s->n_applied >= s->last_number) {
@@ -103,7 +103,7 @@ void operator_stop_one(void)
 	note(victim, "is STOPPED");
 	process_end(victim, false);
 	victim->idle_until = CN_NEVER;
-	if (!writes_again() && ending_n_incidents() == n_incidents) {
+	if (!operator_sees_writes(WRITE_TOKENS) && ending_n_incidents() == n_incidents) {
 		VIOLATE("D9", "the group stands still after an allowed stop of %u",
 			victim->node->id);
 	}

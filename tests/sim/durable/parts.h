@@ -24,6 +24,8 @@ void link_drop(struct slot *s);
 /** Hands the replica some of its events. @return whether more are waiting */
 bool link_poll(struct slot *s);
 bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len);
+/** Sends what a command of the operator would. @return as link_send() */
+bool link_send_request(struct slot *s, const struct cn_durable_request *request);
 void link_publish(void *env, const void *record, size_t len);
 bool link_is_member(const struct slot *s);
 /** Counts the replica's record, if it is new. */
@@ -56,6 +58,8 @@ bool reports_allow_stop(const struct slot *victim, cn_ns since);
 void ending_run(void);
 /** Runs until all live replicas agree. @return false if they are too few */
 bool ending_settle(void);
+/** Brings all replicas back, by a recovery if need be. @return false after a violation */
+bool ending_settle_all(void);
 /** Counts starts and failed requests; damage that was hidden so far adds to them. */
 uint64_t ending_n_incidents(void);
 bool ending_is_live(const struct slot *s);
@@ -65,12 +69,16 @@ void ending_wait(uint32_t tokens);
 /* operator.c */
 /** Runs `coronet replica recover` on the best directory. */
 void operator_recover(void);
+/** Has every replica write. @return whether one is acknowledged in time [token timeouts] */
+bool operator_sees_writes(uint32_t tokens);
 /** Hangs some disks, and stops a replica if `coronet ok-to-stop` agrees. */
 void operator_stop_one(void);
 
 /* disk.c */
 /** Makes the directory one that begins a new group. */
 void disk_create(struct slot *s, uint64_t id);
+/** Notes in the directory of a stopped replica that its replies and its state have differed. */
+void disk_mark_differing(struct slot *s);
 /** Recovers a stopped replica; the power may fail in between. @return whether it is done */
 bool disk_recover(struct slot *s);
 /** @return as cn_store_open() */
@@ -130,6 +138,21 @@ void upgrade_watch(const struct slot *s);
 bool upgrade_excuses(const struct slot *s);
 /** Completes the upgrade, or tries one without a version, once all replicas work. */
 void upgrade_end(void);
+
+/* faulty.c */
+void faulty_begin(uint64_t seed);
+/** Whether replies have stray bytes. */
+bool faulty_has_strays(void);
+/** @return what the program adds to this write's reply; 0 if it is sound */
+uint64_t faulty_word(struct slot *s, const struct coronet_write *w);
+/** Checks that a barred replica is faulty. */
+void faulty_watch(const struct slot *s);
+/** Tries the guards once all replicas work, and leaves them so. @return false after a violation */
+bool faulty_end(void);
+
+/* small_disks.c */
+/** Refills a replica beside disks that are too small, if the run allows it. Nothing may follow. */
+void small_disks_try(void);
 
 /* admin.c */
 void admin_begin(void);

@@ -97,10 +97,11 @@ static void apply(void *context, const struct coronet_write *w)
 	s->state.hash = cn_hash(s->state.hash, &w->time_ns, sizeof w->time_ns);
 	s->state.hash = cn_hash(s->state.hash, &w->sender, sizeof w->sender);
 	if (has_service) {
-		const uint64_t rules = upgrade_rules(s, w);
+		const uint64_t rules[] = {upgrade_rules(s, w), faulty_word(s, w)};
 
+		run.had_other_replies |= rules[1] != 0;
 		/* No session has the id 0, so only the hashes of spans show this reply. */
-		(void)cn_sessions_reply(cn_durable_sessions(s->d), 0, &rules, sizeof rules);
+		(void)cn_sessions_reply(cn_durable_sessions(s->d), 0, rules, sizeof rules);
 		s->state.hash = cn_hash(s->state.hash, &w->version, sizeof w->version);
 	}
 	if (is_in_history(s)) {
@@ -192,26 +193,31 @@ static bool snapshot_begin(void *context)
 	cn_assert(s->whole && !s->snapshot_open);
 	s->frozen = s->state;
 	s->n_chunks = 0;
+	s->snapshot_has_ballast = run.has_ballast;
 	s->snapshot_open = !fails(s);
 	return s->snapshot_open;
 }
 
-/** Each chunk is its number and the state. */
+/** Each chunk is its number and the state, and any ballast. */
 static long snapshot_read(void *context, void *buf)
 {
 	struct slot *s = context;
 	uint64_t *words = buf;
+	const size_t len =
+		s->snapshot_has_ballast ? BALLAST_CHUNK_LEN : sizeof *words + sizeof s->frozen;
 
 	cn_assert(s->snapshot_open);
-	if (s->d->snapshot.reader != CN_READER_DISK && !cn_durable_is_fit(s->d, CN_DUTY_SERVE)) {
+	if (s->d->snapshot.reader != CN_READER_DISK &&
+		(s->must_be_barred || !cn_durable_is_fit(s->d, CN_DUTY_SERVE))) {
 		VIOLATE("D17", "replica %u gives away a state that differs", s->node->id);
 	}
-	if (s->n_chunks == run.n_chunks) {
+	if (s->n_chunks == (s->snapshot_has_ballast ? BALLAST_CHUNKS : run.n_chunks)) {
 		return 0;
 	}
+	memset(buf, 0, len);
 	words[0] = s->n_chunks++;
 	memcpy(words + 1, &s->frozen, sizeof s->frozen);
-	return fails(s) ? -1 : (long)(sizeof *words + sizeof s->frozen);
+	return fails(s) ? -1 : (long)len;
 }
 
 static void snapshot_end(void *context)
@@ -227,7 +233,7 @@ static void restore_begin(void *context)
 	struct slot *s = context;
 
 	cn_assert(!s->snapshot_open);
-	s->whole = false;
+	s->whole = s->must_be_barred = false;
 	s->state = s->saved = (struct state){0};
 	s->n_restored = 0;
 	strikes_aim(s, 8);
@@ -238,7 +244,8 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	struct slot *s = context;
 	const uint64_t *words = data;
 
-	cn_assert(!s->whole && len == sizeof *words + sizeof s->state);
+	cn_assert(
+		!s->whole && (len == sizeof *words + sizeof s->state || len == BALLAST_CHUNK_LEN));
 	cn_assert(words[0] == s->n_restored++);
 	cn_assert(words[0] == 0 || memcmp(&s->state, words + 1, sizeof s->state) == 0);
 	memcpy(&s->state, words + 1, sizeof s->state);
@@ -257,7 +264,7 @@ static void restore_end(void *context)
 	s->whole = true;
 	/* Without a chunk the state is empty, until a brought one is fetched. */
 	if (s->n_restored != 0) {
-		cn_assert(s->n_restored == run.n_chunks);
+		cn_assert(s->n_restored == run.n_chunks || s->n_restored == BALLAST_CHUNKS);
 		check_state(s);
 	}
 }
@@ -266,7 +273,7 @@ void program_start(struct slot *s, struct coronet_replica_config *config)
 {
 	s->state = run.own_state ? s->saved : program_initial(s);
 	s->whole = true;
-	s->snapshot_open = false;
+	s->snapshot_open = s->must_be_barred = false;
 	s->n_written = s->n_done = s->n_applied = s->n_reads = s->n_reads_done = 0;
 	s->last_number = 0;
 	config->own_state = run.own_state;

@@ -169,6 +169,7 @@ static void watch(struct slot *s)
 		strikes_aim(s, 1);
 	}
 	s->was_marked |= marked;
+	faulty_watch(s);
 	if (has_service) {
 		upgrade_watch(s);
 	}
@@ -390,6 +391,7 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	}
 	cn_faults_begin(run.sim->faults);
 	strikes_begin();
+	faulty_begin(seed);
 	run.compares = seed % 4 == 3;
 	if (run.compares) {
 		compare_begin();

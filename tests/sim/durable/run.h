@@ -13,6 +13,8 @@
  *   program.c  the replicated program, and the predicates on what it sees
  *   admin.c    changes of the set, and the predicate on them
  *   compare.c  `coronet replica check`, and the predicate on its verdicts
+ *   faulty.c   programs with faulty replies, and the predicate on the guards
+ *   small_disks.c the same predicate with too little room for a snapshot
  *   strikes.c  faults of processes, power and disks
  *
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
@@ -26,7 +28,8 @@
  * majority are sound and reach each other, commits go on, whatever the other nodes do. D15: within
  * the program's limit, a trim spares what another voter lacks. D16: with own_state, no received
  * snapshot stays beside a state that is stored. D17: no peer or mirror gets the state of a replica
- * that is known to differ.
+ * that is known to differ. D18: only a faulty replica is barred, and once the faults have ended, a
+ * majority that has every write serves.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -45,6 +48,11 @@
 #define DATAGRAM_MAX 900u
 /** Sends that find the queue full [ppm]. */
 #define QUEUE_FULL_PPM 10000u
+/** Until all replicas agree, at most [token timeouts]. */
+#define SETTLE_TOKENS 300u
+/** A snapshot with run.has_ballast: its chunks, and their length [bytes]. */
+#define BALLAST_CHUNKS    1024u
+#define BALLAST_CHUNK_LEN 400ul
 /** Of a wrong clock. */
 #define CLOCK_ERROR ((int64_t)CN_SEC(8 * 3600))
 
@@ -153,8 +161,11 @@ struct slot {
 	struct state state, saved, frozen;
 	uint64_t saved_sessions; /**< the index of those that belong to `saved` */
 	bool whole, snapshot_open;
-	cn_ns fails_until; /**< all its callbacks for snapshots */
-	uint32_t n_chunks; /**< of the open snapshot, read so far; or of a restore */
+	bool snapshot_has_ballast;
+	bool was_faulty;     /**< its replies or its digest have been other than the majority's */
+	bool must_be_barred; /**< this process is faulty, and has had the time to find that out */
+	cn_ns fails_until;   /**< all its callbacks for snapshots */
+	uint32_t n_chunks;   /**< of the open snapshot, read so far; or of a restore */
 	uint32_t n_restored;
 	uint64_t n_written, n_done, n_applied, n_reads, n_reads_done;
 	uint64_t last_number; /**< the write that shows progress after the faults; 0: none yet */
@@ -189,9 +200,11 @@ struct run {
 
 	uint64_t group[2]; /**< the id of the history; zero before its first write */
 	bool recovered;
-	uint64_t n_restarts;  /**< of `history`, after reported losses */
-	uint64_t first_epoch; /**< of `history` */
-	uint64_t n_before;    /**< writes before `history`; known once that has one */
+	bool has_ballast;       /**< new snapshots are large */
+	bool had_other_replies; /**< some program has made a reply that another did not */
+	uint64_t n_restarts;    /**< of `history`, after reported losses */
+	uint64_t first_epoch;   /**< of `history` */
+	uint64_t n_before;      /**< writes before `history`; known once that has one */
 	uint64_t n_incarnations, n_records;
 	uint32_t n_acked; /**< the ordinal of the latest write that was acknowledged */
 	CN_TRACE_VEC(struct write) writes;

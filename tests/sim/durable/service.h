@@ -16,7 +16,7 @@
  * identity of all its clients, and is revoked if, and only if, that has lost its right. V9: a
  * write's version is within its program's range, and the same in each replay, reply, follower and
  * mirror. V10: the version rises only with each voter's answer, and does rise then. V11: replies
- * are found to differ just if the rules do, and `ok-to-stop` then lets only that replica stop.
+ * are found to differ just if they do, and `ok-to-stop` then lets only that replica stop.
  * V4 and D2 hold beside that replica too, although its replay has other timers.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H

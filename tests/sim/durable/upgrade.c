@@ -25,10 +25,9 @@ static struct {
 	struct cn_version_range programs[SLOTS_MAX]; /**< for the next start */
 	bool is_raised;         /**< an election or a creation has chosen version 2 */
 	const struct slot *odd; /**< its program has other rules */
-	bool had_odd;
-	uint64_t odd_until;   /**< the last index at which those rules set another timer */
-	uint64_t n_incidents; /**< with the start of that program */
-	bool was_disturbed;   /**< a peer has failed while that replica was to be compared */
+	uint64_t odd_until;     /**< the last index at which those rules set another timer */
+	uint64_t n_incidents;   /**< with the start of that program */
+	bool was_disturbed;     /**< a peer has failed while that replica was to be compared */
 	uint64_t nonce;
 	CN_TRACE_VEC(struct consent) consents;
 } plan;
@@ -55,6 +54,7 @@ uint64_t upgrade_rules(const struct slot *s, const struct coronet_write *w)
 	if (w->version == 2 && !plan.is_raised) {
 		VIOLATE("V9", "index %lu has a version that no election has decided", w->index);
 	}
+	run.had_other_replies |= s == plan.odd;
 	return w->version + (s == plan.odd);
 }
 
@@ -118,8 +118,8 @@ void upgrade_watch(const struct slot *s)
 	/* A group that the operator creates anew begins at its founder's highest version. */
 	plan.is_raised |= s->d->log.phase == CN_LOG_CREATING && s->d->log.last.index == 0 &&
 			  s->d->config.max_version == 2;
-	if (plan.had_odd ? verdict == CN_REPLIES_DIFFER && plan.odd != NULL && s != plan.odd
-			 : verdict >= CN_REPLIES_UNDECIDED) {
+	if ((verdict == CN_REPLIES_DIFFER && !s->was_faulty) ||
+		(verdict == CN_REPLIES_UNDECIDED && !run.had_other_replies)) {
 		VIOLATE("V11", "replica %u has the verdict %u without a cause", s->node->id,
 			verdict);
 	}
@@ -142,14 +142,7 @@ bool upgrade_excuses(const struct slot *s)
 
 static void send_request(struct slot *s, enum cn_durable_change change, uint32_t version)
 {
-	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
-
-	if (s->d != NULL && s->pid != 0) {
-		(void)link_send(s, buf,
-			cn_durable_request_encode(
-				&(struct cn_durable_request){change, version, plan.nonce}, buf),
-			NULL, 0);
-	}
+	(void)link_send_request(s, &(struct cn_durable_request){change, version, plan.nonce});
 }
 
 static void replace_program(struct slot *s, struct cn_version_range range)
@@ -238,12 +231,13 @@ static uint64_t last_write(void)
 
 /**
  * A peer's snapshot with the last write leaves the new rules no write to apply. Their replies then
- * exist nowhere, and no comparison could find them.
+ * exist nowhere, and no comparison could find them. `coronet ok-to-stop` sees only reports, so for
+ * it the last write is that of the replica's last report.
  */
-static bool has_fetched_all(const struct slot *s)
+static bool has_fetched_all(const struct slot *s, uint64_t last)
 {
 	return s->d != NULL && s->d->counters.snapshots_fetched != 0 && s->d->spans.run != 0 &&
-	       s->d->spans.from >= last_write();
+	       s->d->spans.from >= last;
 }
 
 /** @return whether all replicas vote, and each will have applied the last write in its run */
@@ -268,23 +262,24 @@ static void forget_the_version(void)
 	const uint64_t n_incidents = ending_n_incidents() + 1;
 	cn_ns since;
 
-	if (!run.has_reports || run.own_state || !replay_can_be_compared(odd)) {
+	if (!run.has_reports || run.own_state || faulty_has_strays() ||
+		!replay_can_be_compared(odd)) {
 		return;
 	}
 	process_end(odd, false);
 	plan.odd = odd;
-	plan.had_odd = true;
+	odd->was_faulty = true;
 	plan.odd_until = service_has_few_timers() ? 0 : last_write();
 	plan.n_incidents = n_incidents;
 	ending_wait(1);
 	since = run.sim->now;
 	for (uint32_t i = 0; i < 16 * COMPARE_TOKENS && ending_n_incidents() <= n_incidents; i++) {
 		cn_sim_until(run.sim, run.sim->now + run.sim->opt.token / 16);
-		EXPECT(odd->reported_at < since || has_fetched_all(odd) ||
+		EXPECT(odd->reported_at < since || has_fetched_all(odd, odd->report.index) ||
 				!reports_allow_stop(next, since),
 			"V11", "the upgrade may go on behind replica %u", odd->node->id);
 	}
-	if (ending_n_incidents() == n_incidents && !has_fetched_all(odd)) {
+	if (ending_n_incidents() == n_incidents && !has_fetched_all(odd, last_write())) {
 		EXPECT(odd->report.warning == CN_WARNING_DIFFERS && reports_allow_stop(odd, since),
 			"V11", "replica %u is not named, or may not be stopped", odd->node->id);
 		run.marks[MARK_HALTED]++;

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The last trial of some runs: the disks have less room than the manual asks for. The state grows
+ * until a second snapshot cannot fit, and an emptied replica is refilled slowly. The others have
+ * every write and room for their logs, so they must go on writing meanwhile (D18).
+ */
+#include "tests/sim/durable/parts.h"
+
+/** Rounds of writes before the snapshot, behind it, and during the refill. */
+#define SEGMENT_ROUNDS 60u
+#define LOG_ROUNDS     20u
+#define REFILL_ROUNDS  10u
+/** Until a write is acknowledged: a fraction of the refill [token timeouts]. */
+#define WRITE_TOKENS 40u
+
+static bool all_vote(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s->was_faulty || s->d == NULL || s->d->history.voters.n != run.n_slots) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void write_some(uint32_t n_rounds)
+{
+	for (uint32_t i = 0; i < n_rounds; i++) {
+		(void)operator_sees_writes(WRITE_TOKENS);
+	}
+}
+
+static bool all_have_ballast(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s->d == NULL || s->d->log.snapshot_len < BALLAST_CHUNKS * BALLAST_CHUNK_LEN) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool grow_snapshots(void)
+{
+	const struct cn_durable_request request = {CN_DURABLE_SNAPSHOT, 0, UINT64_MAX};
+
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		s->disk_delay = run.sim->opt.token / 64;
+		s->d->config.retention = 0;
+		cn_durable_retain(s->d, 0);
+	}
+	/* The emptied replica needs a snapshot only if the others can trim a segment. */
+	write_some(SEGMENT_ROUNDS);
+	run.has_ballast = true;
+	if (!ending_settle()) {
+		return false;
+	}
+	for (uint32_t i = 0; i < SETTLE_TOKENS && !all_have_ballast(); i++) {
+		(void)link_send_request(run.slots, &request);
+		ending_wait(1);
+	}
+	return all_have_ballast();
+}
+
+void small_disks_try(void)
+{
+	struct slot *emptied = &run.slots[below(run.n_slots)];
+	const uint64_t n_incidents = ending_n_incidents();
+
+	if (run.own_state || !all_vote() || !grow_snapshots()) {
+		return;
+	}
+	write_some(LOG_ROUNDS);
+	if (ending_n_incidents() != n_incidents) {
+		return;
+	}
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s != emptied) {
+			cn_simfs_set_capacity(
+				s->fs, cn_simfs_used(s->fs) + s->d->log.snapshot_len * 7 / 10);
+		}
+	}
+	process_end(emptied, false);
+	cn_simfs_replace(emptied->fs);
+	emptied->harmed = true;
+	emptied->disk_delay = 2 * run.sim->opt.token;
+	ending_wait(WRITE_TOKENS);
+	for (uint32_t i = 0; i < REFILL_ROUNDS; i++) {
+		if (!operator_sees_writes(WRITE_TOKENS) &&
+			ending_n_incidents() == n_incidents + 1) {
+			VIOLATE("D18", "a majority with room for its logs does not serve");
+		}
+	}
+	run.marks[MARK_SMALL_DISKS] +=
+		emptied->d != NULL && emptied->d->receiver.phase == CN_RECEIVER_ACTIVE;
+}

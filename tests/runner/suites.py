@@ -273,7 +273,7 @@ STAGES = ((
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
     Suite("replicas", "ci", "the order book and the block store through faults; Python clients",
-          (*CLUSTER, "python"), packages_full=("balancer", "java")),
+          (*CLUSTER, "python", "balancer"), packages_full=("java",)),
     Suite("shipped", "ci", "a ring and replicas, built with the options of the Debian packages",
           (*CLUSTER, "shipped"), run_shipped),
     Suite("vm", "ci", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),

@@ -14,7 +14,7 @@
 /** Bits. The numbers travel. */
 enum cn_replica_doubt {
 	CN_DOUBT_DIFFERS = 1,    /**< its state or its replies, from an agreeing majority's */
-	CN_DOUBT_UNCOMPARED = 2, /**< its replay is still being compared with the peers' */
+	CN_DOUBT_UNCOMPARED = 2, /**< its replay is being compared, or only a peer has no finding */
 	CN_DOUBT_HANDSHAKE = 4,  /**< the TLS handshakes of new clients fail */
 	/* These bar no duty. The peers count them; see consensus/barring.h. */
 	CN_DOUBT_OUTVOTED = 8,  /**< its replies were outvoted, now or before a restart */

@@ -190,6 +190,7 @@
 	X(fitness_snapshot_acquits, "a snapshot hides a difference from the next start") \
 	X(fitness_bars_majority, "findings that add up to a majority bar it") \
 	X(fitness_one_witness_suffices, "a sole voter outvotes each replica that joins") \
+	X(fitness_ignores_sound_peer, "a finding that bars nobody counts for nothing") \
 	X(fitness_never_refuted, "a replica stays barred although its peers differ too") \
 	X(fitness_twin_catches_up, "a second process takes the place of a stalled voter") \
 	X(snapshot_donor_timeout_fixed, "a slow snapshot_begin() goes from donor to donor") \

@@ -391,6 +391,7 @@ MUTANTS = {
     "fitness_bars_majority": "check_bars_only_a_minority",
     "fitness_never_refuted": "nothing_is_blocked_without_a_majority",
     "fitness_one_witness_suffices": "sole_voter_outvotes_no_joiner",
+    "fitness_ignores_sound_peer": "unbarred_replica_gives_no_state_beside_a_sound_one",
     "spans_never_ask": "odd_replica_is_found_under_load",
     "fitness_twin_catches_up": "empty_twin_never_outranks_the_voter",
     "snapshot_donor_timeout_fixed": "peer_waits_longer_each_time",

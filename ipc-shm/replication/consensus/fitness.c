@@ -59,16 +59,70 @@ static bool wrong_state_bars(const struct cn_durable *d, uint32_t id)
 		cn_durable_wrong_states(d) | cn_durable_voter_bit(voters, id));
 }
 
-static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
+static bool has_failed_check(const struct cn_durable *d, uint32_t id)
 {
 	const struct cn_durable_digests *all = &d->digests;
 
 	for (uint32_t i = 0; i < all->n_verdicts; i++) {
-		if (all->verdicts[i].id == id && all->verdicts[i].difference == CN_DIFFERENCE_ODD) {
-			return wrong_state_bars(d, id) ? CN_DOUBT_DIFFERS : 0;
+		if (all->verdicts[i].id == id) {
+			return all->verdicts[i].difference == CN_DIFFERENCE_ODD;
 		}
 	}
-	return 0;
+	return false;
+}
+
+static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
+{
+	return has_failed_check(d, id) && wrong_state_bars(d, id) ? CN_DOUBT_DIFFERS : 0;
+}
+
+/*
+ * Findings that bar nobody.
+ *
+ * If more than half of the voters have a finding, they serve, but the findings still hold. Beside
+ * a voter without one, such a replica gives its state to nobody, fires no timer, and replaces its
+ * stored state at a start. Otherwise the wrong state could become the majority's. Only a voter
+ * that works counts, so nothing waits for one that is loading or hangs.
+ */
+
+static bool has_own_finding(const struct cn_durable *d)
+{
+	return d->spans.outvoted == CN_OUTVOTED_NOW || has_failed_check(d, d->log.state.replica);
+}
+
+static bool peer_has_finding(const struct cn_durable *d, const struct cn_durable_peer *p)
+{
+	const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+	return (r != NULL && (r->doubts & (CN_DOUBT_OUTVOTED | CN_DOUBT_REPLACING))) ||
+	       has_failed_check(d, p->id);
+}
+
+/** The report of a peer that has just entered this epoch may still be from the election. */
+static bool works(const struct cn_durable *d, const struct cn_durable_peer *p)
+{
+	const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+	return r != NULL && r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at &&
+	       (r->is_copy || (r->reason == CORONET_REASON_ELECTION &&
+				      cn_durable_record_of(d, p->id) == &p->record));
+}
+
+static bool has_sound_peer(const struct cn_durable *d)
+{
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		if (works(d, p) && !peer_has_finding(d, p)) {
+			return !CN_MUTANT(fitness_ignores_sound_peer);
+		}
+	}
+	return false;
+}
+
+bool cn_durable_may_take_state(const struct cn_durable *d, const struct cn_durable_peer *p)
+{
+	return cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) &&
+	       !(peer_has_finding(d, p) && has_sound_peer(d));
 }
 
 /* The own doubts. */
@@ -76,11 +130,13 @@ static uint32_t doubts_of_check(const struct cn_durable *d, uint32_t id)
 static void update_doubts(struct cn_durable *d)
 {
 	struct cn_durable_fitness *f = &d->fitness;
-	const uint32_t doubts = cn_doubts_of_replies(d->spans.verdict.verdict) |
-				doubts_of_check(d, d->log.state.replica) |
-				(d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DOUBT_OUTVOTED : 0) |
-				(d->apply.phase == CN_STATE_SUSPECT ? CN_DOUBT_REPLACING : 0) |
-				(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
+	const uint32_t doubts =
+		cn_doubts_of_replies(d->spans.verdict.verdict) |
+		doubts_of_check(d, d->log.state.replica) |
+		(has_own_finding(d) && has_sound_peer(d) ? CN_DOUBT_UNCOMPARED : 0) |
+		(d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DOUBT_OUTVOTED : 0) |
+		(d->apply.phase == CN_STATE_SUSPECT ? CN_DOUBT_REPLACING : 0) |
+		(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
 
 	if (doubts != f->own.doubts) {
 		f->own.doubts = doubts;
@@ -100,7 +156,6 @@ void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *
 		cn_spans_end_run(d);
 		d->spans.outvoted = CN_OUTVOTED_NEVER;
 		d->log.state.differs = 0;
-		update_doubts(d);
 	}
 }
 
@@ -154,12 +209,12 @@ static bool stored_state_differs(const struct cn_durable *d)
 	if (d->apply.phase != CN_STATE_WHOLE || d->apply.point.index < snapshot) {
 		return is_known;
 	}
-	if (CN_LIKELY(cn_durable_is_fit(d, CN_DUTY_SERVE)) || CN_MUTANT(fitness_snapshot_acquits)) {
+	if (CN_LIKELY(!has_own_finding(d)) || CN_MUTANT(fitness_snapshot_acquits)) {
 		return false;
 	}
 	return is_known || d->config.own_state || snapshot > d->spans.from ||
 	       d->snapshot.file != CN_FILE_NONE ||
-	       (snapshot != 0 && doubts_of_check(d, d->log.state.replica) != 0);
+	       (snapshot != 0 && has_failed_check(d, d->log.state.replica));
 }
 
 uint64_t cn_durable_differences(const struct cn_durable *d)
@@ -168,10 +223,12 @@ uint64_t cn_durable_differences(const struct cn_durable *d)
 	       (d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DIFFERS_REPLIES : 0);
 }
 
+/** Only an epoch shows which voters work, and an election needs no state. */
 bool cn_durable_must_replace_state(const struct cn_durable *d)
 {
 	return (d->log.state.differs & CN_DIFFERS_STATE) && !d->fitness.has_peers_snapshot &&
-	       wrong_state_bars(d, d->log.state.replica);
+	       (!cn_durable_in_epoch(d) || wrong_state_bars(d, d->log.state.replica) ||
+		       has_sound_peer(d));
 }
 
 /* The peers. */

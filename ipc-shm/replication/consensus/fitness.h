@@ -43,6 +43,9 @@ bool cn_durable_must_replace_state(const struct cn_durable *d);
 bool cn_durable_peer_is_fit(
 	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_replica_duty duty);
 
+/** @return whether this replica may fetch that peer's snapshot. @role owner */
+bool cn_durable_may_take_state(const struct cn_durable *d, const struct cn_durable_peer *p);
+
 /** @return whether a peer with this id is unfit to serve. @role owner */
 bool cn_durable_is_known_unfit(const struct cn_durable *d, uint32_t id);
 

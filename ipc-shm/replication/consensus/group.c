@@ -280,7 +280,8 @@ struct cn_durable_peer *cn_durable_choose_donor(
 		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
 
 		if (in_this_epoch(d, &p->record) && p->record.logged >= index &&
-			(cn_durable_peer_is_fit(d, p, duty) || CN_MUTANT(fitness_any_donor))) {
+			(duty == CN_DUTY_VOTE || cn_durable_may_take_state(d, p) ||
+				CN_MUTANT(fitness_any_donor))) {
 			d->catch_up.donor = p->incarnation;
 			return p;
 		}

@@ -149,8 +149,7 @@ static void go_on(struct cn_durable *d)
 			r->n_timeouts < DOUBLINGS_MAX && !CN_MUTANT(snapshot_donor_timeout_fixed);
 		cn_durable_receiver_give_up(d);
 	} else if (donor == NULL ||
-		   (!cn_durable_peer_is_fit(d, donor, CN_DUTY_SERVE) &&
-			   !CN_MUTANT(fitness_any_donor)) ||
+		   (!cn_durable_may_take_state(d, donor) && !CN_MUTANT(fitness_any_donor)) ||
 		   (r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
 		cn_durable_receiver_give_up(d);
 	} else if (limit >= r->pull.limit + CN_DURABLE_CHUNKS / 2 &&

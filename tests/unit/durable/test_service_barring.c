@@ -227,15 +227,51 @@ static void check_bars_beside_old_marks(void **state)
 	assert_reason(c, DIFFERS);
 }
 
-/** C is barred for its replies, and the check has compared a part that C has right. */
-static void check_and_replies_bar_no_majority_together(void **state)
+/* Findings against a majority. */
+
+/** B is barred for its replies, until a check of a part that B has right finds C to differ. */
+static void find_b_and_c(void)
+{
+	begin_service();
+	make_odd(b);
+	take_snapshots();
+	tell(c, CN_DIFFERENCE_ODD);
+	cn_bed_serve(COMPARED);
+	assert_reason(b, NONE);
+	assert_reason(c, DIFFERS);
+}
+
+static void unbarred_replica_fires_timers_only_without_a_sound_one(void **state)
 {
 	(void)state;
-	begin_service();
-	make_odd(c);
-	tell(b, CN_DIFFERENCE_ODD);
-	assert_reason(b, DIFFERS);
-	assert_reason(c, NONE);
+	find_b_and_c();
+	assert_false(cn_durable_standing(b->d).vouches);
+	a->hangs = true;
+	cn_bed_serve(CN_SEC(20));
+	assert_true(cn_durable_standing(b->d).vouches);
+}
+
+static void unbarred_replica_gives_no_state_beside_a_sound_one(void **state)
+{
+	(void)state;
+	find_b_and_c();
+	a->refuses_snapshots = true;
+	restart(c);
+	cn_bed_serve(CN_SEC(10));
+	a->refuses_snapshots = false;
+	cn_bed_serve(CN_SEC(20));
+	assert_int_equal(cn_bed_status(a).counters.snapshots_sent, 1);
+	assert_int_equal(cn_bed_status(b).counters.snapshots_sent, 0);
+}
+
+static void unbarred_replica_replaces_its_state_beside_a_sound_one(void **state)
+{
+	(void)state;
+	find_b_and_c();
+	b->odd_reply = 0;
+	restart(b);
+	assert_int_equal(cn_bed_status(b).counters.snapshots_fetched, 1);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_sent, 1);
 }
 
 /* The switch. */
@@ -329,7 +365,9 @@ int main(int argc, char **argv)
 		TEST(marked_majority_keeps_its_own_states),
 		PLAY(marks_on_all_replicas_end_when_they_agree),
 		PLAY(check_bars_beside_old_marks),
-		PLAY(check_and_replies_bar_no_majority_together),
+		PLAY(unbarred_replica_fires_timers_only_without_a_sound_one),
+		PLAY(unbarred_replica_gives_no_state_beside_a_sound_one),
+		PLAY(unbarred_replica_replaces_its_state_beside_a_sound_one),
 		PLAY(replies_need_not_be_compared),
 		PLAY(trust_lasts_until_the_next_difference),
 		PLAY(trust_ends_a_checks_finding_at_the_peers),

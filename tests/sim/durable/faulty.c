@@ -63,6 +63,17 @@ static bool is_voter(const struct slot *s, const struct cn_voters *voters)
 	return cn_durable_is_voter(voters, s->node->id);
 }
 
+/** A start reads the whole directory, and so finds damage that a fault has done long before. */
+static bool start_has_found_damage(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s->harmed && s->d != NULL && s->d->log.state.mark != CN_MARK_NONE) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /**
  * All replicas have every write. A minority of the voters stops, and some of the others restart,
  * so that what they have stored and what the stopped ones last said is all that is known.
@@ -94,7 +105,8 @@ static bool stop_minority(void)
 		}
 	}
 	run.marks[MARK_MINORITY_STOPPED]++;
-	if (!operator_sees_writes(SETTLE_TOKENS) && ending_n_incidents() == n_incidents) {
+	if (!operator_sees_writes(SETTLE_TOKENS) && ending_n_incidents() == n_incidents &&
+		!start_has_found_damage()) {
 		VIOLATE("D18", "a majority that has every write does not serve");
 	}
 	return ending_n_incidents() == n_incidents;

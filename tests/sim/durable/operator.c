@@ -99,6 +99,10 @@ void operator_stop_one(void)
 		run.marks[MARK_NOT_STOPPED]++;
 		return;
 	}
+	/* The command lets this one stop in any case, to get its old program back (V11). */
+	if (victim->was_faulty && victim->report.sections.logic.verdict == CN_REPLIES_DIFFER) {
+		return;
+	}
 	run.marks[MARK_STOPPED]++;
 	note(victim, "is STOPPED");
 	process_end(victim, false);

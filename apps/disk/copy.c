@@ -3,6 +3,7 @@
 #include "apps/disk/copy.h"
 
 #include "apps/disk/freeze.h"
+#include "apps/disk/lookahead.h"
 #include "apps/disk/staleness.h"
 
 #include <endian.h>
@@ -112,7 +113,7 @@ static void follow_size(void)
 	cn_copy.is_clipped = false;
 }
 
-/** Ends the suspicion once the replay has explained every difference. */
+/** Ends the suspicion once the log has explained every difference. */
 static void clear_suspicion(void)
 {
 	if (cn_copy.origin == CN_VOLUME_SUSPECT && !cn_witness_has_suspect(&witnesses)) {
@@ -126,6 +127,35 @@ static bool is_past_replay(uint64_t index)
 	return cn_copy.origin == CN_VOLUME_SUSPECT && replay_end != 0 && index > replay_end;
 }
 
+static void declare_outdated(void)
+{
+	/* The log grows from here on, and must not clear the suspects at another start. */
+	cn_index_set_replay_end(replay_end);
+	nbdkit_error("%s: the volume is older than `index`: it lacks writes, as if put back from a "
+		     "copy; the log or another node fills it again, and its clients wait. If no "
+		     "node has a current volume, adopt the best one as an image",
+		cn_settings.dir);
+	cn_copy = (struct cn_copy){
+		.origin = CN_VOLUME_OUTDATED, .n_restores = cn_copy.n_restores + 1};
+}
+
+/** Compares a file with its checkpoint. What the own log leaves open, the replay decides. */
+static void judge_file(const struct cn_index *found)
+{
+	uint64_t proven_at = 0;
+
+	cn_witness_load(&witnesses, &found->witnesses, hash_block);
+	if (cn_witness_has_suspect(&witnesses)) {
+		proven_at = cn_lookahead_judge(found, &witnesses);
+	}
+	replay_end = proven_at != 0 ? proven_at : found->replay_end;
+	cn_copy.origin = CN_VOLUME_SUSPECT;
+	if (proven_at != 0) {
+		declare_outdated();
+	}
+	clear_suspicion();
+}
+
 bool cn_copy_detect_outdated(const struct coronet_replica_status *status)
 {
 	if (cn_copy.origin != CN_VOLUME_SUSPECT) {
@@ -136,14 +166,7 @@ bool cn_copy_detect_outdated(const struct coronet_replica_status *status)
 		status->reason != CORONET_REASON_NOT_ADDED) {
 		return false;
 	}
-	/* The log grows from here on, and must not clear the suspects at another start. */
-	cn_index_set_replay_end(replay_end);
-	nbdkit_error("%s: the volume is older than `index`: it lacks writes, as if put back from a "
-		     "copy; the log or another node fills it again, and its clients wait. If no "
-		     "node has a current volume, adopt the best one as an image",
-		cn_settings.dir);
-	cn_copy = (struct cn_copy){
-		.origin = CN_VOLUME_OUTDATED, .n_restores = cn_copy.n_restores + 1};
+	declare_outdated();
 	return true;
 }
 
@@ -193,11 +216,36 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 	return verdict;
 }
 
+/**
+ * A snapshot must have every write up to its index, or the peer would serve old data. A device that
+ * is older than `index` meets that: its replica has resumed from the label. If it waited until it
+ * is up to date, it could wait for a commit that needs this very snapshot.
+ *
+ * @return why this node gives no snapshot; NULL: it does
+ */
+static const char *snapshot_obstacle(void)
+{
+	if (cn_copy.origin == CN_VOLUME_SUSPECT ||
+		(cn_copy.origin == CN_VOLUME_OUTDATED && cn_copy.applied.index == 0)) {
+		return "the volume may be an old copy; start a node that has a current one";
+	}
+	return cn_copy.is_clipped ? "a write did not fit the volume; give all nodes the same size="
+				  : NULL;
+}
+
 static bool snapshot_begin(void *context)
 {
+	static const char *logged;
+	const char *obstacle = snapshot_obstacle();
+
 	(void)context;
+	if (obstacle != NULL && obstacle != logged) {
+		nbdkit_error(
+			"%s: another node gets no snapshot, since %s", cn_settings.dir, obstacle);
+	}
+	logged = obstacle;
 	snapshot = (struct snapshot){.state = cn_copy.applied.state, .end = cn_copy_size()};
-	return !cn_copy.is_clipped && !cn_copy_is_in_doubt();
+	return obstacle == NULL;
 }
 
 /** Holes are left out. Finding one waits for a sync on ZFS, so only zeros prompt a search. */
@@ -315,17 +363,14 @@ void cn_copy_open(struct coronet_replica_config *config)
 
 	cn_copy.origin = cn_volume_open(&found);
 	cn_copy.applied = found.checkpoint;
-	if (cn_copy.origin == CN_VOLUME_CHECKPOINTED && cn_settings.device == NULL) {
-		cn_witness_load(&witnesses, &found.witnesses, hash_block);
-		replay_end = found.replay_end;
-		cn_copy.origin = CN_VOLUME_SUSPECT;
-		clear_suspicion();
-	}
 	if (cn_settings.size < cn_copy.applied.state.first_size) {
 		cn_disk_exit(CN_EXIT_FAILED,
 			"the volume has another size, %" PRIu64
 			" bytes: correct size=; a disk cannot shrink",
 			cn_copy_size());
+	}
+	if (cn_copy.origin == CN_VOLUME_CHECKPOINTED && cn_settings.device == NULL) {
+		judge_file(&found);
 	}
 	/* The upgrade is the record that gives an adopted image its first checkpoint. */
 	if (cn_copy.origin == CN_VOLUME_IMAGE && !cn_settings.upgrade) {

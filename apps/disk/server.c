@@ -4,11 +4,9 @@
 
 #include "apps/disk/upgrade.h"
 
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #define POLL_TIMEOUT_MS 100
@@ -295,10 +293,7 @@ int cn_nbd_server_prepare(void)
 
 int cn_nbd_server_start(void)
 {
-	static char directory[PATH_MAX + sizeof "/replica"];
-
-	(void)snprintf(directory, sizeof directory, "%s/replica", cn_settings.dir);
-	replica_config.directory = directory;
+	replica_config.directory = cn_settings.replica_dir;
 	/* A group of one is never founded, so an image cannot end up beside empty volumes. */
 	replica_config.replicas = cn_copy.origin == CN_VOLUME_IMAGE ? 1 : cn_settings.replicas;
 	replica_config.apply = apply;

@@ -65,6 +65,8 @@ int cn_settings_check(void)
 		nbdkit_error("exclusive= and grow= do not work with upgrade=false");
 		return -1;
 	}
+	(void)snprintf(cn_settings.replica_dir, sizeof cn_settings.replica_dir, "%s/replica",
+		cn_settings.dir);
 	return 0;
 }
 

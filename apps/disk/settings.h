@@ -13,6 +13,7 @@
 #endif
 #define NBDKIT_API_VERSION 2
 
+#include <limits.h>
 #include <nbdkit-plugin.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,6 +21,7 @@
 /** Constant once nbdkit has passed all parameters. */
 extern struct cn_settings {
 	const char *dir;
+	char replica_dir[PATH_MAX + sizeof "/replica"];
 	const char *device; /**< NULL: the volume is a file in `dir` */
 	const char *group;
 	uint64_t size; /**< [bytes] */

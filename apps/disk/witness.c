@@ -3,9 +3,11 @@
 #include "apps/disk/witness.h"
 
 #include <endian.h>
+#include <string.h>
 
 /** Trims and zeros get only so many slots: most change nothing, and would displace the rest. */
 #define ZEROS_SLOTS 4u
+#define SECTOR_LEN  512u /**< what a power failure leaves whole [bytes] */
 
 void cn_witness_load(struct cn_witnesses *all, const struct cn_stored_witnesses *stored,
 	cn_witness_hash_fn *hash)
@@ -33,6 +35,35 @@ bool cn_witness_has_suspect(const struct cn_witnesses *all)
 		}
 	}
 	return false;
+}
+
+/** @return true if the record writes to this sector, and the volume has those bytes */
+static bool has_sector_of(
+	const struct cn_record *record, uint64_t sector, cn_witness_read_fn *read_volume)
+{
+	static const uint8_t zeros[SECTOR_LEN];
+	const uint64_t end = record->offset + record->len;
+	const uint64_t from = sector > record->offset ? sector : record->offset;
+	const uint64_t to = sector + SECTOR_LEN < end ? sector + SECTOR_LEN : end;
+	const uint8_t *data = record->data;
+	uint8_t found[SECTOR_LEN];
+
+	return from < to && read_volume(found, to - from, from) &&
+	       memcmp(found, data != NULL ? data + (from - record->offset) : zeros, to - from) == 0;
+}
+
+void cn_witness_confirm(
+	struct cn_witnesses *all, const struct cn_record *record, cn_witness_read_fn *read_volume)
+{
+	for (struct cn_witness *w = all->slot; w < all->slot + CN_WITNESS_SLOTS; w++) {
+		for (uint64_t at = 0; w->state == CN_WITNESS_SUSPECT && at < CN_WITNESS_BLOCK_LEN;
+			at += SECTOR_LEN) {
+			if (has_sector_of(
+				    record, w->block * CN_WITNESS_BLOCK_LEN + at, read_volume)) {
+				w->state = CN_WITNESS_CHANGED;
+			}
+		}
+	}
 }
 
 static void mark_changed(struct cn_witnesses *all, uint64_t first, uint64_t last)

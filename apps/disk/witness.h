@@ -5,8 +5,8 @@
  * has the hashes of some recently written blocks, the witnesses.
  *
  * After a crash the volume may also be ahead of its checkpoint. So a witness that differs at a
- * start is only suspect, and is cleared by a replayed record that changes its block. There is no
- * I/O here.
+ * start is only suspect. It is cleared by a logged record whose bytes its block has, or by a
+ * replayed record that changes its block. There is no I/O here.
  */
 #ifndef CN_DISK_WITNESS_H
 #define CN_DISK_WITNESS_H
@@ -48,6 +48,22 @@ void cn_witness_load(struct cn_witnesses *all, const struct cn_stored_witnesses 
 
 /** @return true if any witness is suspect @role owner */
 bool cn_witness_has_suspect(const struct cn_witnesses *all);
+
+/** Reads the volume. @return false if it cannot */
+typedef bool cn_witness_read_fn(void *buf, size_t len, uint64_t offset);
+
+/**
+ * Clears the suspects whose blocks show that this record was applied before the start.
+ *
+ * It is not enough that the record covers the block. The record may never be committed, and the
+ * block of an old copy would then stay as it is. One sector with the record's bytes is enough,
+ * because a power failure can leave a block with sectors of different writes.
+ *
+ * @param record a write behind the checkpoint, which is not being applied
+ * @role owner
+ */
+void cn_witness_confirm(
+	struct cn_witnesses *all, const struct cn_record *record, cn_witness_read_fn *read_volume);
 
 /** A record changes its range, which clears the suspects there, and gets witnesses. @role owner */
 void cn_witness_record_write(struct cn_witnesses *all, const struct cn_record *record);

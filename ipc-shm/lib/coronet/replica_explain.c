@@ -296,8 +296,9 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 		break;
 	case CN_WARNING_CALLBACK:
 		add(t,
-			"The program's %s() fails, and is tried again. Mend it: without snapshots, "
-			"logs grow and replicas cannot catch up.",
+			"The program's %s() fails or refuses, and is tried again. Look for the "
+			"cause in its log: without snapshots, logs grow and replicas cannot catch "
+			"up.",
 			s->failed_callback);
 		break;
 	case CN_WARNING_UNSTORED:

@@ -171,6 +171,71 @@ def three_old_volumes_lose_nothing(disk, _args):
         volumes.verify()
 
 
+def leave_node_3_behind(volumes):
+    """Node 3 stops, and needs a snapshot. Returns a copy of node 1's volume from before."""
+    copies = old_copies(volumes, 1)
+    volumes.stop(3)
+    volumes.trim_logs()
+    return copies
+
+
+def die_ahead_of_the_checkpoint(volumes):
+    """Nodes 1 and 2 die when node 1's witness has just been overwritten. The write is the last
+    in its log, so nothing there tells that it was committed."""
+    disk = volumes.disk
+    volumes.write(1, 4 * MIB, 4096)
+    volumes.stop(1)
+    disk.start(1)
+    volumes.verify()
+    stored = disk.file(1, "index").read_bytes()
+    volumes.write(1, 4 * MIB, 4096)
+    disk.kill_servers(1, 2)
+    disk.file(1, "index").write_bytes(stored)  # in case a checkpoint came between
+
+
+def a_volume_that_is_ahead_fills_a_peer(disk, _args):
+    """No commit can come before node 3 has node 1's snapshot."""
+    with Volumes(disk) as volumes:
+        leave_node_3_behind(volumes)
+        die_ahead_of_the_checkpoint(volumes)
+        disk.start(1, 3)
+        volumes.verify()
+        volumes.expect_alarms(0, 0, 0)
+
+
+def an_old_volume_fills_no_peer(disk, args):
+    """The same, but node 1's volume is put back. It says so without a commit, and all wait for
+    node 2."""
+    with Volumes(disk) as volumes:
+        copies = leave_node_3_behind(volumes)
+        die_ahead_of_the_checkpoint(volumes)
+        volumes.put_back(copies)
+        before = volumes.copy(3)
+        disk.start(1, 3)
+        vsrun.wait_for(lambda: volumes.alarms() == [1, 0, 0], 20, "no alarm")
+        time.sleep(3)  # for a snapshot, which must not come
+        expect_safe(volumes.copy(3) == before, "node 3 was filled from the old volume")
+        said = disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "diagnose"], check=False)
+        expect("snapshot_begin" not in said.stdout, said.stdout)
+        disk.start(2)
+        volumes.verify()
+
+
+def an_older_device_fills_a_peer(disk, _args):
+    """Node 1's own log has what its device lacks, but is not known to be committed."""
+    with Volumes(disk, [1]) as volumes:
+        leave_node_3_behind(volumes)
+        volumes.stop(1)
+        copies = volumes.copy(1)
+        disk.start(1)
+        volumes.write(1, 4 * MIB, 4096)
+        volumes.stop(1, 2)
+        volumes.put_back(copies)
+        disk.start(1, 3)
+        volumes.verify()
+        volumes.expect_alarms(1, 0, 0)
+
+
 def write_until_lost(client, seed):
     """Keeps changing a few blocks, so that the volumes are ahead of their witnesses."""
     rng = random.Random(seed)
@@ -250,10 +315,11 @@ def power_failures_raise_no_alarm(disk, args):
 def main():
     args = vsrun.arguments(__doc__)
     short = [the_log_repairs_them, later_writes_do_not_hide_it, kills_raise_no_alarm,
-             power_failures_raise_no_alarm]
+             power_failures_raise_no_alarm, a_volume_that_is_ahead_fills_a_peer]
     long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
             a_device_from_before_its_adoption, a_device_from_before_its_log_was_lost,
-            three_old_volumes_lose_nothing]
+            three_old_volumes_lose_nothing, an_old_volume_fills_no_peer,
+            an_older_device_fills_a_peer]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
                        for function in short + long * args.full])
 

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -115,6 +116,35 @@ static void a_later_checkpoint_does_not_vouch_for_a_change_from_outside(void **s
 	assert_true(restart_with(volume));
 }
 
+/** Only the last sector of block 5 has data. */
+static bool read_torn_block(void *buf, size_t len, uint64_t offset)
+{
+	memset(buf, offset / 512 == 47 ? 'n' : 0, len);
+	return true;
+}
+
+static void a_logged_write_clears_a_suspect_only_if_the_block_has_its_bytes(void **state)
+{
+	uint8_t data[2 * CN_WITNESS_BLOCK_LEN];
+	struct cn_record logged = {
+		.offset = 4 * CN_WITNESS_BLOCK_LEN, .len = sizeof data, .data = data};
+	const struct cn_record trim = {.offset = 47 * 512 + 1, .len = 1000};
+
+	(void)state;
+	write_block(5, 1);
+	assert_true(restart_with((struct volume){0}));
+	memset(data, 'x', sizeof data);
+	cn_witness_confirm(&all, &logged, read_torn_block);
+	cn_witness_confirm(&all, &trim, read_torn_block);
+	memset(data, 'n', sizeof data);
+	logged.len -= 512;
+	cn_witness_confirm(&all, &logged, read_torn_block);
+	assert_true(cn_witness_has_suspect(&all));
+	logged.len += 512;
+	cn_witness_confirm(&all, &logged, read_torn_block);
+	assert_false(cn_witness_has_suspect(&all));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -123,6 +153,8 @@ int main(void)
 		cmocka_unit_test_setup(trims_and_a_refill_displace_no_write, setup),
 		cmocka_unit_test_setup(
 			a_later_checkpoint_does_not_vouch_for_a_change_from_outside, setup),
+		cmocka_unit_test_setup(
+			a_logged_write_clears_a_suspect_only_if_the_block_has_its_bytes, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,7 +22,8 @@ struct cn_copy cn_copy;
 static struct snapshot {
 	struct cn_disk_state state; /**< its size is 0 once it is sent */
 	uint64_t offset, end;
-	bool is_in_data; /**< the last chunk was not all zeros */
+	uint64_t hole;   /**< the last one that was searched for */
+	bool is_in_data; /**< the last read ended in data */
 } snapshot;
 
 /** Of a volume in a file. A device has its label instead. */
@@ -84,7 +85,7 @@ static void erase_copy(void)
 }
 
 /** @return the record, clipped to the volume */
-static struct cn_record put_range(struct cn_record record)
+static struct cn_record clip(struct cn_record record)
 {
 	const uint64_t size = cn_copy_size();
 
@@ -98,8 +99,6 @@ static struct cn_record put_range(struct cn_record record)
 		cn_copy.is_clipped = true;
 		record.len = record.offset < size ? size - record.offset : 0;
 	}
-	cn_freeze_save(record.offset, record.len);
-	cn_volume_apply(&record);
 	return record;
 }
 
@@ -191,8 +190,10 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 	if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_SIZE) {
 		follow_size();
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
-		const struct cn_record written = put_range(record);
+		const struct cn_record written = clip(record);
 
+		cn_freeze_save(written.offset, written.len);
+		cn_volume_apply(&written);
 		cn_witness_record_write(&witnesses, &written);
 		cn_staleness_note_write(write->index, record.offset, record.len);
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_CONNECT_EXCLUSIVE &&
@@ -248,6 +249,46 @@ static bool snapshot_begin(void *context)
 	return obstacle == NULL;
 }
 
+/** @return true if the chunk's block at this place is all zeros */
+static bool is_zero_block(const struct cn_record *chunk, size_t at)
+{
+	return cn_disk_is_zero((const uint8_t *)chunk->data + at,
+		cn_disk_min(CN_VOLUME_BLOCK_LEN, chunk->len - at));
+}
+
+/**
+ * Cuts the zeros off both ends of a chunk that has data, and ends it at the volume's next hole. The
+ * peer stores each chunk before it applies it, so a sparse volume would otherwise need many times
+ * its own space there. Zeros that have space here stay, so that they do not split a chunk.
+ */
+static void narrow_chunk(struct cn_record *chunk)
+{
+	size_t end = CN_VOLUME_BLOCK_LEN;
+
+	while (is_zero_block(chunk, 0)) {
+		chunk->data = (const uint8_t *)chunk->data + CN_VOLUME_BLOCK_LEN;
+		chunk->offset += CN_VOLUME_BLOCK_LEN;
+		chunk->len -= CN_VOLUME_BLOCK_LEN;
+	}
+	for (size_t at = end; at < chunk->len; at += CN_VOLUME_BLOCK_LEN) {
+		const bool has_gap = at != end;
+
+		if (is_zero_block(chunk, at)) {
+			continue;
+		}
+		if (has_gap && snapshot.hole < chunk->offset + end) {
+			snapshot.hole = cn_volume_next_hole(chunk->offset + end, snapshot.end);
+		}
+		if (has_gap && snapshot.hole < chunk->offset + at) {
+			snapshot.offset = chunk->offset + at;
+			break;
+		}
+		end = at + CN_VOLUME_BLOCK_LEN;
+	}
+	snapshot.is_in_data = end >= chunk->len;
+	chunk->len = cn_disk_min(end, chunk->len);
+}
+
 /** Holes are left out. Finding one waits for a sync on ZFS, so only zeros prompt a search. */
 static long snapshot_read(void *context, void *buf)
 {
@@ -270,8 +311,12 @@ static long snapshot_read(void *context, void *buf)
 		return chunk.len == 0 ? 0 : -1;
 	}
 	snapshot.offset = chunk.offset + chunk.len;
-	snapshot.is_in_data = !cn_disk_is_zero(data, chunk.len);
-	chunk.data = snapshot.is_in_data ? data : NULL;
+	if (cn_disk_is_zero(data, chunk.len)) {
+		snapshot.is_in_data = false;
+		chunk.data = NULL;
+	} else {
+		narrow_chunk(&chunk);
+	}
 	return (long)cn_record_encode(&chunk, buf);
 }
 
@@ -301,7 +346,8 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 		return false;
 	}
 	if (chunk.kind == CN_RECORD_EXTENT) {
-		chunk = put_range(chunk);
+		chunk = clip(chunk);
+		cn_volume_fill(&chunk);
 		cn_witness_record_chunk(&witnesses, &chunk);
 		return true;
 	}

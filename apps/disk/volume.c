@@ -205,6 +205,25 @@ void cn_volume_apply(const struct cn_record *record)
 	}
 }
 
+void cn_volume_fill(const struct cn_record *extent)
+{
+	const uint8_t *data = extent->data;
+	size_t from = 0; /* of the data that is still to be written */
+
+	if (data == NULL) {
+		return;
+	}
+	for (size_t at = 0, n; at < extent->len; at += n) {
+		n = cn_disk_min(extent->len - at,
+			CN_VOLUME_BLOCK_LEN - (extent->offset + at) % CN_VOLUME_BLOCK_LEN);
+		if (cn_disk_is_zero(data + at, n)) {
+			write_all(data + from, at - from, extent->offset + from);
+			from = at + n;
+		}
+	}
+	write_all(data + from, extent->len - from, extent->offset + from);
+}
+
 uint64_t cn_volume_free_space(void)
 {
 	struct statvfs fs;

@@ -9,6 +9,8 @@
 
 #include "apps/disk/index.h"
 
+/** The unit in which a refill leaves zeros out [bytes]. */
+#define CN_VOLUME_BLOCK_LEN 4096u
 /** The most that cn_volume_read_medium() reads at once [bytes]. */
 #define CN_MEDIUM_READ_MAX (1u << 20)
 
@@ -49,6 +51,14 @@ void cn_volume_resize(uint64_t size);
 
 /** Applies an EXTENT, WRITE or ALLOCATE that fits. @role owner */
 void cn_volume_apply(const struct cn_record *record);
+
+/**
+ * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
+ * is as sparse as the snapshot's source, whatever release that runs.
+ *
+ * @role owner
+ */
+void cn_volume_fill(const struct cn_record *extent);
 
 /** @return false if the volume ends before, as it may during a restore @role any */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);

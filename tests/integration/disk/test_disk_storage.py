@@ -6,6 +6,7 @@ volumes on block devices."""
 import contextlib
 import os
 import pathlib
+import random
 import shutil
 import signal
 import subprocess
@@ -102,6 +103,36 @@ def a_refill_leaves_no_copy(disk: Disk, _args: Namespace) -> None:
     disk.kill_servers(1, 3)
     disk.start(3)
     everywhere(disk, 0, data)
+
+
+def a_refill_stays_sparse(disk: Disk, args: Namespace) -> str:
+    """Pieces of data lie far apart, close together, and among zeros that have space. An adopted
+    image is in no log, so node 2 gets a snapshot."""
+    def space(node: int) -> int:
+        return disk.file(node, "volume").stat().st_blocks * 512
+
+    rng, coronet = random.Random(1), [f"{args.build}/apps/coronet/coronet", "replica"]
+    pieces = {i * 4 * MIB + 8192: rng.randbytes(4096) for i in range(200)}
+    pieces |= {900 * MIB + i * 20480: rng.randbytes(4096) for i in range(200)}
+    pieces |= {950 * MIB + i * 70000: rng.randbytes(rng.randrange(1, 9000)) for i in range(20)}
+    pieces[990 * MIB] = b"".join(rng.choice((bytes(4096), rng.randbytes(4096))) for _ in range(99))
+    pieces[disk.size - 1] = b"x"
+    os.mkdir(disk.dir(1))
+    with disk.file(1, "volume").open("wb") as f:
+        for offset, data in pieces.items():
+            os.pwrite(f.fileno(), data, offset)
+    disk.cluster.run(1, [*coronet, "create", "disk", f"{disk.dir(1)}/replica"])
+    disk.start(1)
+    everywhere(disk, 0, bytes(512))
+    start = received(disk, 2)
+    disk.start(2)
+    disk.cluster.run(1, [*coronet, "add", "--timeout", "60", "disk", "2"])
+    client, length = connect(disk, 2), received(disk, 2) - start
+    for offset, data in pieces.items():
+        client.expect(offset - 512, bytes(512) + data)
+    said = f"{space(1)} bytes became {space(2)}, and {length} were sent"
+    expect(max(space(2), length) < 1.5 * space(1), said)
+    return said
 
 
 def the_log_leaves_room(disk: Disk, _args: Namespace) -> None:
@@ -201,6 +232,7 @@ def main() -> None:
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [part(on_devices, SIZE, (), totem=TOTEM),
                        part(large_blocks, SIZE + 4096, (), totem=TOTEM),
+                       part(a_refill_stays_sparse, 1000 * MIB + 512, (), totem=TOTEM),
                        *[part(a_node_gets_what_it_missed, 4 << 30, totem=TOTEM),
                          part(a_refill_leaves_no_copy, SIZE, totem=TOTEM),
                          part(the_log_leaves_room, 600 * MIB, (), totem=TOTEM)] * args.full])

@@ -175,7 +175,7 @@ def leave_node_3_behind(volumes):
     """Node 3 stops, and needs a snapshot. Returns a copy of node 1's volume from before."""
     copies = old_copies(volumes, 1)
     volumes.stop(3)
-    volumes.trim_logs()
+    volumes.trim_logs(max(volumes.segments(3)) + 1)
     return copies
 
 

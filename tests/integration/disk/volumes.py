@@ -63,12 +63,16 @@ class Volumes(contextlib.ExitStack):
         for node, data in copies.items():
             self.paths[node].write_bytes(data)
 
-    def trim_logs(self):
-        """Writes until no node that runs has the beginning of its log."""
+    def segments(self, node):
+        """The numbers of the node's log files."""
+        return [int(file.name.split("-")[1])
+                for file in self.disk.file(node, "replica").glob("segment-*")]
+
+    def trim_logs(self, segment=1):
+        """Writes until no node that runs has its log up to this segment."""
         def is_trimmed():
             self.write(min(self.disk.servers), 0, MIB, times=8)
-            return not any(list(self.disk.file(node, "replica").glob("segment-*0000001"))
-                           for node in self.disk.servers)
+            return all(min(self.segments(node)) > segment for node in self.disk.servers)
 
         vsrun.wait_for(is_trimmed, 120, "the logs are not trimmed")
 

@@ -5,6 +5,7 @@
 #include "apps/disk/freeze.h"
 #include "apps/disk/lookahead.h"
 #include "apps/disk/staleness.h"
+#include "apps/disk/upgrade.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -222,6 +223,9 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
  * is older than `index` meets that: its replica has resumed from the label. If it waited until it
  * is up to date, it could wait for a commit that needs this very snapshot.
  *
+ * A clipped volume may lack writes, unless a majority has its size: that size is the one that the
+ * upgrade will log. It must not wait for the upgrade, which needs every voter to be filled first.
+ *
  * @return why this node gives no snapshot; NULL: it does
  */
 static const char *snapshot_obstacle(void)
@@ -230,8 +234,9 @@ static const char *snapshot_obstacle(void)
 		(cn_copy.origin == CN_VOLUME_OUTDATED && cn_copy.applied.index == 0)) {
 		return "the volume may be an old copy; start a node that has a current one";
 	}
-	return cn_copy.is_clipped ? "a write did not fit the volume; give all nodes the same size="
-				  : NULL;
+	return cn_copy.is_clipped && !cn_upgrade_has_majority()
+		       ? "a write did not fit the volume; give all nodes the same size="
+		       : NULL;
 }
 
 static bool snapshot_begin(void *context)

@@ -21,7 +21,7 @@ extern struct cn_copy {
 	uint64_t exclusive_since;
 	/**
 	 * An extent lay beyond the volume while the log had no size, so either node may be wrong.
-	 * Until the log tells, this copy is not checkpointed and not given to others.
+	 * Until the log tells, this copy is not checkpointed.
 	 */
 	bool is_clipped;
 } cn_copy;

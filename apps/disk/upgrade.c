@@ -27,6 +27,7 @@ static struct census {
 	uint32_t n_members;
 	time_t announced_at; /**< by this node; 0: not yet */
 	bool has_own;        /**< that announcement is delivered */
+	bool is_majority;    /**< most voters have announced this node's size */
 	uint32_t n;
 	struct announcement voters[CORONET_REPLICAS_MAX];
 } census;
@@ -86,9 +87,15 @@ static void count_announcement(const struct coronet_event *event, uint32_t n_vot
 			cn_settings.dir, event->sender.node, voter.size);
 	}
 	census.has_own |= event->own;
+	census.is_majority = has_majority(cn_settings.size, n_voters);
 	/* Decided here, since a node with another size leaves at once. */
 	is_agreed |=
 		census.has_own && census.n == n_voters && has_majority(cn_settings.size, n_voters);
+}
+
+bool cn_upgrade_has_majority(void)
+{
+	return census.is_majority;
 }
 
 static enum cn_upgrade judge_census(uint32_t n_voters)

@@ -23,6 +23,9 @@ cs_error_t cn_upgrade_join(void);
 /** Leaves that group, if this node is in it. @role owner */
 void cn_upgrade_leave(void);
 
+/** @return true if a majority of the voters has announced this node's size @role owner */
+bool cn_upgrade_has_majority(void);
+
 /**
  * Exchanges the announcements. Ends the node if a majority has another size.
  *

@@ -232,16 +232,37 @@ uint64_t cn_volume_free_space(void)
 							      : (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
-bool cn_volume_has_space(uint64_t offset, uint64_t len)
+/** Preallocated ranges look like holes to lseek(), so this goes by the file's blocks. */
+static bool may_have_holes(void)
 {
 	struct stat st;
 
-	if (is_device() || cn_volume_free_space() >= len + SPACE_RESERVE) {
+	return !is_device() && (fstat(volume_fd, &st) != 0 || st.st_blocks < st.st_size / 512);
+}
+
+bool cn_volume_is_nearly_full(void)
+{
+	return cn_volume_free_space() <= SPACE_RESERVE && may_have_holes();
+}
+
+/** Only the holes count. A long range that is mostly data would otherwise be refused in vain. */
+bool cn_volume_has_space(uint64_t offset, uint64_t len)
+{
+	const uint64_t free_len = is_device() ? UINT64_MAX : cn_volume_free_space();
+	const uint64_t room = free_len - cn_disk_min(free_len, SPACE_RESERVE);
+	const uint64_t end = offset + len;
+	uint64_t needed = 0;
+
+	if (len <= room || !may_have_holes()) {
 		return true;
 	}
-	/* Preallocated ranges look like holes to lseek(). */
-	return (fstat(volume_fd, &st) == 0 && st.st_blocks >= st.st_size / 512) ||
-	       cn_volume_next_hole(offset, offset + len) == offset + len;
+	while (offset < end && needed <= room) {
+		const uint64_t hole = cn_volume_next_hole(offset, end);
+
+		offset = cn_volume_next_data(hole, end);
+		needed += offset - hole;
+	}
+	return needed <= room;
 }
 
 void cn_volume_resize(uint64_t size)

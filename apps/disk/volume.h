@@ -77,6 +77,9 @@ uint64_t cn_volume_next_data(uint64_t offset, uint64_t end);
 /** @return where a hole begins from `offset` on, or else `end` @role any */
 uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end);
 
+/** @return true if the file system is too full to fill any hole @role any */
+bool cn_volume_is_nearly_full(void);
+
 /** @return false if filling this range's holes would leave the log too little space @role any */
 bool cn_volume_has_space(uint64_t offset, uint64_t len);
 

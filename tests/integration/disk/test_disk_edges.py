@@ -226,6 +226,20 @@ def a_request_for_too_much_space(disk, _args):
     everywhere(disk, 0, b"fits")
 
 
+def only_holes_need_space(disk, _args):
+    """Node 1 has 4 MiB above its reserve. Its log is elsewhere, and takes nothing of that."""
+    os.mkdir(disk.dir(1))
+    disk.cluster.run(1, ["sh", "-ec", f"""mount -t tmpfs -o size=44M none {disk.dir(1)}
+                                          mkdir {disk.dir(1)}/replica
+                                          mount -t tmpfs none {disk.dir(1)}/replica"""])
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    client.write(0, b"x" * 8 * MIB)
+    client.write(7 * MIB, b"y" * 6 * MIB, errno.ENOSPC)
+    client.write(0, b"z" * 9 * MIB)
+    everywhere(disk, 0, b"z" * 9 * MIB + bytes(MIB))
+
+
 def writes_before_a_disconnect(disk, args):
     everywhere(disk, 0, b"\0")
     for i in range(3 if args.full else 1):
@@ -359,6 +373,24 @@ def an_old_node_with_another_size(disk, args):
     vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
 
 
+def clipped_volumes_fill_the_odd_node(disk, args):
+    """The upgrade waits for node 3, which needs a snapshot of a volume that it has overrun."""
+    disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    client.write(0, b"alive")
+    while any(list(pathlib.Path(disk.dir(n)).glob("replica/segment-*001")) for n in (1, 2)):
+        client.write(MIB, b"x" * 4 * MIB)
+    connect(disk, 3).write(600 * MIB, b"beyond")
+    everywhere(disk, 0, b"alive")
+    disk.kill_servers(3)
+    shutil.rmtree(disk.dir(3))
+    disk.plugins, disk.parameters = {}, {}
+    disk.start(3)
+    vsrun.wait_for(lambda: logged_size(disk, 1) == SIZE, 60, "no upgrade")
+    everywhere(disk, 0, b"alive")
+
+
 def snapshots_between_releases(disk, args):
     """Node 2 is filled by 0.3.0, and then fills it, with few searches for holes."""
     if not shutil.which("strace"):
@@ -404,9 +436,9 @@ def main():
             looking_takes_nothing_away, a_stale_reader_may_not_write,
             another_size_is_refused, an_image_is_refused,
             trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
-            *[a_snapshot_without_room] * args.full,
+            *[a_snapshot_without_room, only_holes_need_space] * args.full,
             *[an_adopted_image_without_an_index, an_old_node_with_another_size,
-              snapshots_between_releases] * args.full))])
+              clipped_volumes_fill_the_odd_node, snapshots_between_releases] * args.full))])
 
 
 if __name__ == "__main__":

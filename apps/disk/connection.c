@@ -2,6 +2,7 @@
 /* The requests of NBD clients; see connection.h. Static functions run under the server's lock. */
 #include "apps/disk/connection.h"
 
+#include "apps/disk/condition.h"
 #include "apps/disk/server.h"
 
 #include <endian.h>
@@ -24,6 +25,7 @@
 struct request {
 	struct cn_connection *client;
 	uint64_t progress_ms; /**< when it began, or a record of it was last decided */
+	bool is_handshake;    /**< it is given up after HANDSHAKE_MS if this node is barred */
 	bool is_optional;     /**< it is given up after HANDSHAKE_MS */
 	uint64_t ticket;      /**< a write's number among this node's */
 	TAILQ_ENTRY(request) link;
@@ -56,7 +58,7 @@ static bool still_waits(struct cn_connection *client)
 static bool await_poll(const struct request *request)
 {
 	pthread_cond_wait(&cn_nbd_server.polled, &cn_nbd_server.lock);
-	if (request->is_optional) {
+	if (request->is_optional || (request->is_handshake && cn_nbd_server.is_barred)) {
 		return now_ms() - request->progress_ms < HANDSHAKE_MS;
 	}
 	return now_ms() - request->progress_ms <
@@ -227,15 +229,26 @@ static int freeze(struct request *request)
 	return rc != 0 ? rc : cn_freeze_begin(&request->client->frozen, cn_copy_size());
 }
 
-/** @return 0 if the client may go on */
+/**
+ * A barred node stays so until somebody repairs it. It refuses a client, which would otherwise hang
+ * here and not try another node. A client of the export `readonly` is let in, since a probe can
+ * read the cause only in an export's description.
+ *
+ * @return 0 if the client may go on
+ */
 static int greet(struct cn_connection *client)
 {
 	const bool is_exclusive = cn_settings.exclusive && !client->is_read_only;
 	struct request request = {.client = client,
 		.progress_ms = now_ms(),
+		.is_handshake = true,
 		.is_optional = !is_exclusive && !client->is_frozen};
 	const int rc = client->is_frozen ? freeze(&request) : admit(&request, false);
 
+	if (rc != 0 && cn_nbd_server.is_barred && (!client->is_read_only || client->is_frozen)) {
+		nbdkit_error("a client is refused: %s", cn_condition_text());
+		return -EIO;
+	}
 	if (is_exclusive && rc == 0 && client->opened == 0) {
 		nbdkit_error("exclusive=true needs an upgraded disk; start all its nodes, in a "
 			     "release after 0.3.0");

@@ -31,7 +31,7 @@ struct cn_connection {
  * long, it is left to the first request, unless the disk is exclusive.
  *
  * @param client zero but for `is_read_only` and `is_frozen`
- * @return -EPERM: the disk cannot be exclusive yet
+ * @return -EPERM: the disk cannot be exclusive yet; -EIO: this node is barred
  * @role any
  */
 int cn_connection_open(struct cn_connection *client);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The callbacks that nbdkit knows the replicated disk by. */
+#include "apps/disk/condition.h"
 #include "apps/disk/connection.h"
 #include "apps/disk/server.h"
 
@@ -44,6 +45,17 @@ static void disk_close(void *handle)
 {
 	cn_connection_close(handle);
 	free(handle);
+}
+
+static const char *disk_export_description(void *handle)
+{
+	const char *text;
+
+	(void)handle;
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	text = nbdkit_strdup_intern(cn_condition_text());
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return text;
 }
 
 static int64_t disk_get_size(void *handle)
@@ -134,6 +146,7 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 	.cleanup = cn_nbd_server_stop,
 	.open = disk_open,
 	.close = disk_close,
+	.export_description = disk_export_description,
 	.get_size = disk_get_size,
 	.can_write = disk_can_write,
 	.can_fua = disk_can_fua,

@@ -2,6 +2,7 @@
 /* The replica and its two threads; see server.h. */
 #include "apps/disk/server.h"
 
+#include "apps/disk/condition.h"
 #include "apps/disk/upgrade.h"
 
 #include <poll.h>
@@ -110,6 +111,7 @@ static int settle_size(void)
 	int fd = -1;
 
 	cn_nbd_server.is_ready = status.state == CORONET_REPLICA_READY && !cn_copy_is_in_doubt();
+	cn_nbd_server.is_barred = status.reason == CORONET_REASON_DIFFERS;
 	if (logged == 0) {
 		const enum cn_upgrade upgrade = cn_upgrade_poll(&status, &fd);
 
@@ -219,6 +221,7 @@ static void *poll_replica(void *arg)
 			(void)coronet_fd(cn_nbd_server.group, &fds[0].fd);
 		}
 		fds[1].fd = settle_size();
+		cn_condition_publish();
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		pthread_cond_broadcast(&cn_nbd_server.polled);
 		(void)poll(fds, 2, n == 0 ? POLL_TIMEOUT_MS : 0);

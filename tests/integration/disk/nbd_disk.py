@@ -28,8 +28,8 @@ class Disk:
         kind = netns.Coronet.of_build(build)
         self.cluster = netns.Cluster({n: kind for n in NODES}, **cluster)
         self.size, self.folder, self.servers = size, folder or self.cluster.dir, {}
-        # By node: another plugin, and more parameters.
-        self.plugins, self.parameters = {}, {}
+        # By node: another plugin, more parameters, and a command that runs nbdkit.
+        self.plugins, self.parameters, self.prefixes = {}, {}, {}
 
     def __enter__(self):
         return self
@@ -52,9 +52,9 @@ class Disk:
         return f"nbd+unix:///{export}?socket={self.socket(node)}"
 
     def command(self, node, size=None):
-        return ["nbdkit", "-f", "-U", self.socket(node), self.plugins.get(node, self.plugin),
-                f"dir={self.dir(node)}", f"size={size or self.size}",
-                *self.parameters.get(node, ())]
+        return [*self.prefixes.get(node, ()), "nbdkit", "-f", "-U", self.socket(node),
+                self.plugins.get(node, self.plugin), f"dir={self.dir(node)}",
+                f"size={size or self.size}", *self.parameters.get(node, ())]
 
     def errors(self, node):
         """What the node's servers have written to standard error."""

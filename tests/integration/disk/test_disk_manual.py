@@ -170,6 +170,7 @@ class Load:
 
     def __init__(self, site):
         options = re.search(r"(?m)^    qemu-io (.*)$", section("Failover under Pacemaker"))[1]
+        site.shell(4, re.search(r"(?m)^    (sysctl .*)$", section("Failover under Pacemaker"))[1])
         self.site, self.socket, self.n_jobs = site, f"{site.cluster.dir}/load", 0
         site.cluster.popen(4, ["qemu-nbd", "-t", "-k", self.socket, *options.split()])
         vsrun.wait_for(lambda: os.path.exists(self.socket), 60, "qemu-nbd does not listen")

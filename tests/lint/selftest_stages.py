@@ -21,6 +21,7 @@ SCRIPTS = {"replicas": "integration/replicas/test_a.py", "vm": "vm/test_b.py",
 # Notes its start, and then does what the test has put into out/NAME.
 STAND_IN = """echo "{0} $(cat out/nr_hugepages)" >>out/started
 [ ! -e out/{0} ] || . out/{0}"""
+INTERRUPT = "until grep -q two out/started; do sleep 0.1; done; sleep 1; kill $PPID; sleep 60"
 MESON = r"""case $1 in
 setup) mkdir -p "$2/meson-info" "$2/meson-logs"
     echo '[{"name": "one", "suite": ["sim"]}, {"name": "two", "suite": ["sim"]}]' \
@@ -41,7 +42,7 @@ STAGES = [[dataclasses.replace(s, step=KEPT[s.name]) for s in stage if s.name in
 SUITES = {**{s.name: s for stage in STAGES for s in stage},
           **{n: dataclasses.replace(SUITES[n], tier="") for n in ("lint", "unit", "model")}}
 time.time = lambda now=time.time: now() + float(
-    open("out/late").read() if os.path.exists("out/late") else 0)
+    os.path.exists("out/late") and open("out/late").read() or 0)
 """ % list(SCRIPTS)
 
 
@@ -108,7 +109,7 @@ def totals(clone):
                         ({"two": ""}, "7 passed, 1 failed"),
                         ({"ninja": ""}, "0 passed, 7 failed"),
                         ({"install": ""}, "0 passed, 1 failed"),
-                        ({"replicas": "kill $PPID; sleep 60"}, "0 passed, 1 failed")):
+                        ({"replicas": INTERRUPT}, "0 passed, 1 failed")):
         status, text, _ = clone.run(".ci/run", **plans)
         expect((status, text.splitlines()[-1], (clone.out / "nr_hugepages").read_text()),
                (1, last, "7\n"), text)
@@ -142,7 +143,7 @@ def queue(clone):
 def long_forms(clone):
     """Each run goes on with what has not passed on this commit."""
     resume = "tests/run --full --resume"
-    status, text, started = clone.run(resume, two="", dpdk="kill $PPID; sleep 60")
+    status, text, started = clone.run(resume, two="", dpdk=INTERRUPT)
     expect((status, started[-1]), (130, "dpdk"), text)
     status, text, started = clone.run(resume, system="exit 77")
     expect((status, started, re.findall("FAILED EARLIER.*: (.*)", text)),

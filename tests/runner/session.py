@@ -111,9 +111,11 @@ class Session:
 
     def _add(self, result, key):
         """Reports and records the result of a check. key: names the check within its suite. One
-        that an interruption has ended has not failed, so it is not recorded."""
+        that an interruption has ended has not failed, so it has no result."""
+        if self._closed:
+            return
         self.report.add(result)
-        if self.history and not self._closed:
+        if self.history:
             self.history.record(result.suite, key, result.state)
 
     def build(self, build):

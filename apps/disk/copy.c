@@ -11,10 +11,13 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 #define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
 /** What one call of digest() reads, while requests wait [bytes]. */
 #define PART_LEN (1u << 20)
+/** Within this time a commit comes if one can, or a peer turns to another donor [s]. */
+#define STALL_S 2
 _Static_assert(PART_LEN <= CN_MEDIUM_READ_MAX, "a part is read at once");
 
 struct cn_copy cn_copy;
@@ -34,6 +37,11 @@ static struct cn_witnesses witnesses;
  * only what is in its own log, so no later record can explain a difference.
  */
 static uint64_t replay_end;
+/** Of a suspect volume. */
+static struct suspicion {
+	bool is_explained; /**< each suspect has the bytes of a record in the own log */
+	time_t stalled_at; /**< since then too few voters are current for a commit; or 0 */
+} suspicion;
 
 static uint64_t hash_words(uint64_t sum, const uint64_t *words, size_t n)
 {
@@ -146,7 +154,10 @@ static void judge_file(const struct cn_index *found)
 
 	cn_witness_load(&witnesses, &found->witnesses, hash_block);
 	if (cn_witness_has_suspect(&witnesses)) {
-		proven_at = cn_lookahead_judge(found, &witnesses);
+		struct cn_witnesses unexplained = witnesses;
+
+		proven_at = cn_lookahead_judge(found, &unexplained);
+		suspicion.is_explained = !cn_witness_has_suspect(&unexplained);
 	}
 	replay_end = proven_at != 0 ? proven_at : found->replay_end;
 	cn_copy.origin = CN_VOLUME_SUSPECT;
@@ -162,6 +173,11 @@ bool cn_copy_detect_outdated(const struct coronet_replica_status *status)
 		return false;
 	}
 	replay_end = replay_end != 0 ? replay_end : status->logged;
+	if (2 * status->current > status->voters) {
+		suspicion.stalled_at = 0;
+	} else if (status->current != 0 && suspicion.stalled_at == 0) {
+		suspicion.stalled_at = time(NULL);
+	}
 	if (!is_past_replay(cn_copy.applied.index) && status->state != CORONET_REPLICA_READY &&
 		status->reason != CORONET_REASON_NOT_ADDED) {
 		return false;
@@ -230,13 +246,24 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
  */
 static const char *snapshot_obstacle(void)
 {
-	if (cn_copy.origin == CN_VOLUME_SUSPECT ||
+	if ((cn_copy.origin == CN_VOLUME_SUSPECT && !suspicion.is_explained) ||
 		(cn_copy.origin == CN_VOLUME_OUTDATED && cn_copy.applied.index == 0)) {
 		return "the volume may be an old copy; start a node that has a current one";
 	}
 	return cn_copy.is_clipped && !cn_upgrade_has_majority()
 		       ? "a write did not fit the volume; give all nodes the same size="
 		       : NULL;
+}
+
+/**
+ * A suspect volume that has the bytes of its logged records is probably ahead of its checkpoint.
+ * It may also be an old copy that has had those bytes all along, beside a record that is dropped.
+ * So only a commit clears it, and it gives a snapshot only if no commit can come without one.
+ */
+static bool awaits_commit(void)
+{
+	return cn_copy.origin == CN_VOLUME_SUSPECT &&
+	       (suspicion.stalled_at == 0 || time(NULL) - suspicion.stalled_at <= STALL_S);
 }
 
 static bool snapshot_begin(void *context)
@@ -251,7 +278,7 @@ static bool snapshot_begin(void *context)
 	}
 	logged = obstacle;
 	snapshot = (struct snapshot){.state = cn_copy.applied.state, .end = cn_copy_size()};
-	return obstacle == NULL;
+	return obstacle == NULL && !awaits_commit();
 }
 
 /** @return true if the chunk's block at this place is all zeros */

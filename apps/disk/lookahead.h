@@ -4,8 +4,8 @@
  *
  * The replica replays its log only as far as it knows it to be committed, and after a crash it
  * learns the rest from a new commit. That commit may need a peer that first needs this node's
- * snapshot. If only the replay could clear a suspect, both nodes would wait for each other. So a
- * start reads the records behind the checkpoint itself. It applies none of them.
+ * snapshot. If that had to wait for the replay, both nodes would wait for each other. So a start
+ * reads the records behind the checkpoint itself. It applies none of them.
  */
 #ifndef CN_DISK_LOOKAHEAD_H
 #define CN_DISK_LOOKAHEAD_H

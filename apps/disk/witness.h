@@ -5,8 +5,8 @@
  * has the hashes of some recently written blocks, the witnesses.
  *
  * After a crash the volume may also be ahead of its checkpoint. So a witness that differs at a
- * start is only suspect. It is cleared by a logged record whose bytes its block has, or by a
- * replayed record that changes its block. There is no I/O here.
+ * start is only suspect. It is cleared by a replayed record that changes its block. There is no I/O
+ * here.
  */
 #ifndef CN_DISK_WITNESS_H
 #define CN_DISK_WITNESS_H
@@ -53,11 +53,10 @@ bool cn_witness_has_suspect(const struct cn_witnesses *all);
 typedef bool cn_witness_read_fn(void *buf, size_t len, uint64_t offset);
 
 /**
- * Clears the suspects whose blocks show that this record was applied before the start.
- *
- * It is not enough that the record covers the block. The record may never be committed, and the
- * block of an old copy would then stay as it is. One sector with the record's bytes is enough,
- * because a power failure can leave a block with sectors of different writes.
+ * Clears the suspects whose blocks suggest that this record was applied before the start. One
+ * sector with the record's bytes is enough, because a power failure can leave a block with sectors
+ * of different writes. That is no proof, since an old copy may have had those bytes all along, so
+ * use it on a copy of the witnesses.
  *
  * @param record a write behind the checkpoint, which is not being applied
  * @role owner

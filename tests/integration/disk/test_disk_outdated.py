@@ -221,6 +221,41 @@ def an_old_volume_fills_no_peer(disk, args):
         volumes.verify()
 
 
+def a_dropped_record_clears_no_old_volume(disk, _args):
+    """Only node 1 logs a write to its witness, with a sector of zeros that the old copy has too.
+    The others go on without that write."""
+    def has_logged():
+        return any(data[:64] in file.read_bytes()
+                   for file in disk.file(1, "replica").glob("segment-*"))
+
+    data = os.urandom(3584) + bytes(512)
+    with Volumes(disk) as volumes, concurrent.futures.ThreadPoolExecutor() as pool:
+        disk.start(*NODES)
+        volumes.verify()
+        copies = volumes.copy(1)
+        volumes.write(1, 4 * MIB, 4096)
+        volumes.stop(1)
+        disk.start(1)
+        client = connect(disk, 1)
+        # A steady writer becomes the sequencer, which logs a write without its peers.
+        until = time.monotonic() + 1
+        while time.monotonic() < until:
+            client.write(0, bytes(4096))
+        for node in 2, 3:
+            os.kill(disk.servers[node].pid, signal.SIGSTOP)
+        pool.submit(client.write, 4 * MIB, data)
+        try:
+            vsrun.wait_for(has_logged, 20, "node 1 does not log the write")
+        finally:
+            disk.kill_servers(*NODES)
+        volumes.put_back(copies)
+        disk.start(2, 3)
+        volumes.write(2, 0, 4096)
+        disk.start(1)
+        volumes.verify()
+        volumes.expect_alarms(1, 0, 0)
+
+
 def an_older_device_fills_a_peer(disk, _args):
     """Node 1's own log has what its device lacks, but is not known to be committed."""
     with Volumes(disk, [1]) as volumes:
@@ -319,7 +354,7 @@ def main():
     long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
             a_device_from_before_its_adoption, a_device_from_before_its_log_was_lost,
             three_old_volumes_lose_nothing, an_old_volume_fills_no_peer,
-            an_older_device_fills_a_peer]
+            a_dropped_record_clears_no_old_volume, an_older_device_fills_a_peer]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
                        for function in short + long * args.full])
 

@@ -50,6 +50,7 @@ static bool grow_snapshots(void)
 		cn_durable_retain(s->d, 0);
 	}
 	/* The emptied replica needs a snapshot only if the others can trim a segment. */
+	run.retains = false;
 	write_some(SEGMENT_ROUNDS);
 	run.has_ballast = true;
 	if (!ending_settle()) {
@@ -62,6 +63,36 @@ static bool grow_snapshots(void)
 	return all_have_ballast();
 }
 
+/**
+ * Leaves room for 70 % of a snapshot. Segments that a store keeps for reuse are room too, and only
+ * the store knows them. If they made a snapshot fit, the log would rightly be slowed to keep it so.
+ *
+ * @return false if those segments alone are more room than that
+ */
+static bool limit_room(const struct slot *except)
+{
+	const uint64_t plenty = (uint64_t)1 << 30;
+
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		cn_simfs_set_capacity(s->fs, plenty);
+	}
+	ending_wait(WRITE_TOKENS);
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		uint64_t capacity;
+
+		if (s->d == NULL || s->d->room.capacity > plenty) {
+			return false;
+		}
+		capacity = plenty - s->d->room.capacity + s->d->log.disk_len +
+			   s->d->log.snapshot_len * 7 / 10;
+		if (s != except && capacity < cn_simfs_used(s->fs)) {
+			return false;
+		}
+		cn_simfs_set_capacity(s->fs, s != except ? capacity : 0);
+	}
+	return true;
+}
+
 void small_disks_try(void)
 {
 	struct slot *emptied = &run.slots[below(run.n_slots)];
@@ -71,14 +102,8 @@ void small_disks_try(void)
 		return;
 	}
 	write_some(LOG_ROUNDS);
-	if (ending_n_incidents() != n_incidents) {
+	if (!limit_room(emptied) || ending_n_incidents() != n_incidents) {
 		return;
-	}
-	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
-		if (s != emptied) {
-			cn_simfs_set_capacity(
-				s->fs, cn_simfs_used(s->fs) + s->d->log.snapshot_len * 7 / 10);
-		}
 	}
 	process_end(emptied, false);
 	cn_simfs_replace(emptied->fs);

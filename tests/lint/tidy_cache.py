@@ -65,7 +65,10 @@ class Cache:
 
     def keep(self, path, arguments):
         """Notes that a run with recording() has passed. It is not noted if an input has been
-        edited or removed meanwhile, because clang-tidy may have seen other contents."""
+        edited or removed meanwhile, because clang-tidy may have seen other contents. Nor is it
+        for a file that asks whether a header exists: installing one changes none of its inputs."""
+        if b"__has_include" in pathlib.Path(self.root, path).read_bytes():
+            return
         entry = self._entry(arguments)
         with contextlib.suppress(FileNotFoundError):
             listing = entry.with_suffix(".d")

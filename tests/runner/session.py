@@ -27,6 +27,9 @@ from report import FAILED, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Result
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
 TIMEOUT, TIMEOUT_FULL = 3600, 7200
+# A short form that still runs so long after the deadline is ended, and fails [s]. Otherwise CI
+# would stop the whole job, and the report would be lost.
+GRACE = 12 * 60
 # A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
 # computes for 10 s can take minutes.
 MESON_TIMEOUT_FACTOR = 20
@@ -91,8 +94,8 @@ class Session:
         env.pop("CORONET_TEST_FULL", None)
         if long:
             env["CORONET_TEST_FULL"] = "1"
-        status, output, cpu = self._processes.run(command, env,
-                                                  TIMEOUT_FULL if self.full else TIMEOUT, nice)
+        limit = TIMEOUT_FULL if self.full else min(TIMEOUT, self.deadline + GRACE - time.time())
+        status, output, cpu = self._processes.run(command, env, limit, nice)
         self.report.add_cpu(row, cpu)
         return status, output
 

@@ -12,7 +12,7 @@ import subprocess
 
 import harness  # noqa: F401
 import vsrun
-from checks import expect_equal
+from checks import expect, expect_equal
 from nbd_disk import loop_device
 
 MIB = 1 << 20
@@ -66,9 +66,8 @@ class Media(contextlib.ExitStack):
     def mount_arguments(self, node, kind):
         if kind not in MKFS:
             return ["-t", kind, "none"]
-        known = pathlib.Path("/proc/filesystems").read_text(encoding="utf-8").split()
-        if not shutil.which(f"mkfs.{kind}") or kind not in known:
-            raise vsrun.NotRun(f"needs mkfs.{kind}, and a kernel with that file system")
+        if not shutil.which(f"mkfs.{kind}"):
+            raise vsrun.NotRun(f"needs mkfs.{kind}")
         image = os.path.join(self.disk.cluster.dir, f"image{node}")
         run("truncate", "--size=1G", image)
         run(f"mkfs.{kind}", *MKFS[kind], image)
@@ -77,8 +76,11 @@ class Media(contextlib.ExitStack):
     def file(self, node, kind):
         """The node's directory is a file system of this kind."""
         os.mkdir(self.disk.dir(node))
-        self.disk.cluster.run(node, ["mount", *self.mount_arguments(node, kind),
-                                     self.disk.dir(node)])
+        done = self.disk.cluster.run(node, ["mount", *self.mount_arguments(node, kind),
+                                            self.disk.dir(node)], check=False)
+        if "unknown filesystem type" in done.stderr:
+            raise vsrun.NotRun(done.stderr)
+        expect(done.returncode == 0, done.stderr)
         self.volumes[node] = self.disk.file(node, "volume")
 
     def device(self, node, sector, writes_zeros, discards):

@@ -223,10 +223,14 @@ uint64_t cn_durable_differences(const struct cn_durable *d)
 	       (d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DIFFERS_REPLIES : 0);
 }
 
-/** Only an epoch shows which voters work, and an election needs no state. */
+/**
+ * Only an epoch shows which voters work, so the replica waits for one. A sole voter has nobody to
+ * ask, and after a recovery it may need its state to begin an epoch at all.
+ */
 bool cn_durable_must_replace_state(const struct cn_durable *d)
 {
 	return (d->log.state.differs & CN_DIFFERS_STATE) && !d->fitness.has_peers_snapshot &&
+	       !cn_durable_is_sole_voter(d) &&
 	       (!cn_durable_in_epoch(d) || wrong_state_bars(d, d->log.state.replica) ||
 		       has_sound_peer(d));
 }

@@ -192,6 +192,26 @@ static void marked_majority_keeps_its_own_states(void **state)
 	assert_int_equal(b->n_applied, 4);
 }
 
+/** Its own state is ahead of its log, so it needs that state before it can hold an election. */
+static void recovered_replica_uses_its_marked_state(void **state)
+{
+	(void)state;
+	cn_bed_open(3);
+	a->config.own_state = true;
+	start(a);
+	start(b);
+	start(c);
+	cn_bed_run(CN_SEC(1));
+	write_some(a, 3, 8);
+	mark(a, CN_DIFFERS_STATE);
+	stop_all();
+	cn_bed_recover(a, UINT32_MAX);
+	a->config.state_index += 5;
+	start(a);
+	cn_bed_run(CN_SEC(5));
+	expect_state_is_trusted(a);
+}
+
 static void marks_on_all_replicas_end_when_they_agree(void **state)
 {
 	(void)state;
@@ -363,6 +383,7 @@ int main(int argc, char **argv)
 		PLAY(odd_replica_is_found_under_load),
 		PLAY(marked_majority_serves_by_itself),
 		TEST(marked_majority_keeps_its_own_states),
+		TEST(recovered_replica_uses_its_marked_state),
 		PLAY(marks_on_all_replicas_end_when_they_agree),
 		PLAY(check_bars_beside_old_marks),
 		PLAY(unbarred_replica_fires_timers_only_without_a_sound_one),

@@ -7,7 +7,6 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <time.h>
 
 /** Records of one request that are open at a time; together they fill the replica's window. */
 #define PIECES_MAX 16u
@@ -36,14 +35,6 @@ static uint64_t n_tickets;
 /** A CONNECT for a first write is open. No fence orders two of one server, so they take turns. */
 static bool is_taking;
 
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &now); /* cannot fail */
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /** A client that still waits has outlived every fence so far, and its writes may pass those. */
 static bool still_waits(struct cn_connection *client)
 {
@@ -59,9 +50,9 @@ static bool await_poll(const struct request *request)
 {
 	pthread_cond_wait(&cn_nbd_server.polled, &cn_nbd_server.lock);
 	if (request->is_optional || (request->is_handshake && cn_nbd_server.is_barred)) {
-		return now_ms() - request->progress_ms < HANDSHAKE_MS;
+		return cn_disk_now_ms() - request->progress_ms < HANDSHAKE_MS;
 	}
-	return now_ms() - request->progress_ms <
+	return cn_disk_now_ms() - request->progress_ms <
 		       (cn_nbd_server.is_ready ? STALL_READY_MS : STALL_UNREADY_MS) ||
 	       still_waits(request->client);
 }
@@ -115,7 +106,7 @@ static int await_verdict(
 		cn_nbd_server_abandon(submission);
 		return rc;
 	}
-	request->progress_ms = now_ms();
+	request->progress_ms = cn_disk_now_ms();
 	if (submission->verdict == CN_RECORD_SUPERSEDED) {
 		return refuse_superseded();
 	}
@@ -240,7 +231,7 @@ static int greet(struct cn_connection *client)
 {
 	const bool is_exclusive = cn_settings.exclusive && !client->is_read_only;
 	struct request request = {.client = client,
-		.progress_ms = now_ms(),
+		.progress_ms = cn_disk_now_ms(),
 		.is_handshake = true,
 		.is_optional = !is_exclusive && !client->is_frozen};
 	const int rc = client->is_frozen ? freeze(&request) : admit(&request, false);
@@ -329,7 +320,7 @@ static int commit(struct request *request, struct cn_record range)
 
 int cn_connection_write(struct cn_connection *client, struct cn_record range)
 {
-	struct request request = {.client = client, .progress_ms = now_ms()};
+	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
 	int rc;
 
 	/* The nodes fill up together, and a committed write that none can store would end all. */
@@ -355,7 +346,7 @@ static int inspect_fresh(struct cn_connection *client,
 	bool (*inspect)(void *buf, size_t len, uint64_t offset), void *buf, size_t len,
 	uint64_t offset)
 {
-	struct request request = {.client = client, .progress_ms = now_ms()};
+	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
 	uint64_t n_setbacks;
 	bool is_whole;
 	int rc;

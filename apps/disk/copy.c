@@ -11,13 +11,12 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
 /** What one call of digest() reads, while requests wait [bytes]. */
 #define PART_LEN (1u << 20)
-/** Within this time a commit comes if one can, or a peer turns to another donor [s]. */
-#define STALL_S 2
+/** Within this time a commit comes if one can, or a peer turns to another donor. */
+#define SUSPECT_STALL_MS 2000u
 _Static_assert(PART_LEN <= CN_MEDIUM_READ_MAX, "a part is read at once");
 
 struct cn_copy cn_copy;
@@ -39,8 +38,8 @@ static struct cn_witnesses witnesses;
 static uint64_t replay_end;
 /** Of a suspect volume. */
 static struct suspicion {
-	bool is_explained; /**< each suspect has the bytes of a record in the own log */
-	time_t stalled_at; /**< since then too few voters are current for a commit; or 0 */
+	bool is_explained;   /**< each suspect has the bytes of a record in the own log */
+	uint64_t stalled_at; /**< since then too few voters are current for a commit; or 0 */
 } suspicion;
 
 static uint64_t hash_words(uint64_t sum, const uint64_t *words, size_t n)
@@ -176,7 +175,7 @@ bool cn_copy_detect_outdated(const struct coronet_replica_status *status)
 	if (2 * status->current > status->voters) {
 		suspicion.stalled_at = 0;
 	} else if (status->current != 0 && suspicion.stalled_at == 0) {
-		suspicion.stalled_at = time(NULL);
+		suspicion.stalled_at = cn_disk_now_ms();
 	}
 	if (!is_past_replay(cn_copy.applied.index) && status->state != CORONET_REPLICA_READY &&
 		status->reason != CORONET_REASON_NOT_ADDED) {
@@ -263,7 +262,8 @@ static const char *snapshot_obstacle(void)
 static bool awaits_commit(void)
 {
 	return cn_copy.origin == CN_VOLUME_SUSPECT &&
-	       (suspicion.stalled_at == 0 || time(NULL) - suspicion.stalled_at <= STALL_S);
+	       (suspicion.stalled_at == 0 ||
+		       cn_disk_now_ms() - suspicion.stalled_at < SUSPECT_STALL_MS);
 }
 
 static bool snapshot_begin(void *context)

@@ -17,6 +17,7 @@
 #include <nbdkit-plugin.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 /** Constant once nbdkit has passed all parameters. */
 extern struct cn_settings {
@@ -66,6 +67,15 @@ uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end);
 
 /** @return true if all len bytes are zero @role any */
 bool cn_disk_is_zero(const void *data, size_t len);
+
+/** A step of the wall clock, as after a boot, does not move this one. */
+static inline uint64_t cn_disk_now_ms(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &now); /* cannot fail */
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
 
 static inline uint64_t cn_disk_min(uint64_t a, uint64_t b)
 {

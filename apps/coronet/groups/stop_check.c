@@ -50,6 +50,21 @@ struct replies {
 	bool keeps_suspect; /**< a voter that stays differs, or has yet to be compared */
 };
 
+/**
+ * A replica whose replies were outvoted, but that serves since too many have a finding, is no copy
+ * either. If it could not be stopped, no repair could begin.
+ */
+static bool is_outvoted(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	const uint32_t verdict = cn_replica_query_logic(s, r).verdict;
+	struct cn_report_sections sections;
+
+	cn_replica_query_sections(s, r, &sections);
+	return verdict == CN_REPLIES_DIFFER ||
+	       (verdict == CN_REPLIES_UNDECIDED && (sections.fitness.doubts & CN_DOUBT_OUTVOTED) &&
+		       (sections.fitness.doubts & CN_DOUBT_UNCOMPARED));
+}
+
 static struct replies replies_of(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_stop_question *q)
 {
@@ -59,8 +74,8 @@ static struct replies replies_of(const struct cn_status *s, const struct cn_repl
 		const uint32_t verdict = cn_replica_query_logic(s, r).verdict;
 
 		if (cn_ids_has(q->nodes.id, q->nodes.n, r->node)) {
-			ret.stops_odd |= verdict == CN_REPLIES_DIFFER;
-			ret.stops_other |= verdict != CN_REPLIES_DIFFER;
+			ret.stops_odd |= is_outvoted(s, r);
+			ret.stops_other |= !is_outvoted(s, r);
 		} else if (!cn_replica_query_is_non_voter(g, r)) {
 			ret.keeps_suspect |=
 				verdict == CN_REPLIES_DIFFER || verdict == CN_REPLIES_PENDING;

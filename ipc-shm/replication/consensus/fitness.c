@@ -98,21 +98,27 @@ static bool peer_has_finding(const struct cn_durable *d, const struct cn_durable
 	       has_failed_check(d, p->id);
 }
 
-/** The report of a peer that has just entered this epoch may still be from the election. */
-static bool works(const struct cn_durable *d, const struct cn_durable_peer *p)
+static bool is_copy(const struct cn_durable_report *r)
 {
-	const struct cn_durable_report *r = cn_durable_report_of(d, p);
-
-	return r != NULL && r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at &&
-	       (r->is_copy || (r->reason == CORONET_REASON_ELECTION &&
-				      cn_durable_record_of(d, p->id) == &p->record));
+	return r->is_copy;
 }
 
-static bool has_sound_peer(const struct cn_durable *d)
+/** A peer that is slow, or has yet to enter this epoch, can still give its state. */
+static bool has_state(const struct cn_durable_report *r)
+{
+	return r->reason == CORONET_REASON_NONE || r->reason == CORONET_REASON_ELECTION ||
+	       r->reason == CORONET_REASON_NO_MAJORITY;
+}
+
+static bool has_sound_peer(
+	const struct cn_durable *d, bool (*works)(const struct cn_durable_report *r))
 {
 	for (const struct cn_durable_peer *p = d->group.peers;
 		p < d->group.peers + d->group.n_peers; p++) {
-		if (works(d, p) && !peer_has_finding(d, p)) {
+		const struct cn_durable_report *r = cn_durable_report_of(d, p);
+
+		if (r != NULL && r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at &&
+			works(r) && !peer_has_finding(d, p)) {
 			return !CN_MUTANT(fitness_ignores_sound_peer);
 		}
 	}
@@ -122,7 +128,7 @@ static bool has_sound_peer(const struct cn_durable *d)
 bool cn_durable_may_take_state(const struct cn_durable *d, const struct cn_durable_peer *p)
 {
 	return cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) &&
-	       !(peer_has_finding(d, p) && has_sound_peer(d));
+	       !(peer_has_finding(d, p) && has_sound_peer(d, has_state));
 }
 
 /* The own doubts. */
@@ -133,7 +139,7 @@ static void update_doubts(struct cn_durable *d)
 	const uint32_t doubts =
 		cn_doubts_of_replies(d->spans.verdict.verdict) |
 		doubts_of_check(d, d->log.state.replica) |
-		(has_own_finding(d) && has_sound_peer(d) ? CN_DOUBT_UNCOMPARED : 0) |
+		(has_own_finding(d) && has_sound_peer(d, is_copy) ? CN_DOUBT_UNCOMPARED : 0) |
 		(d->spans.outvoted != CN_OUTVOTED_NEVER ? CN_DOUBT_OUTVOTED : 0) |
 		(d->apply.phase == CN_STATE_SUSPECT ? CN_DOUBT_REPLACING : 0) |
 		(f->handshakes != CN_HANDSHAKES_ALL ? CN_DOUBT_HANDSHAKE : 0);
@@ -232,7 +238,7 @@ bool cn_durable_must_replace_state(const struct cn_durable *d)
 	return (d->log.state.differs & CN_DIFFERS_STATE) && !d->fitness.has_peers_snapshot &&
 	       !cn_durable_is_sole_voter(d) &&
 	       (!cn_durable_in_epoch(d) || wrong_state_bars(d, d->log.state.replica) ||
-		       has_sound_peer(d));
+		       has_sound_peer(d, has_state));
 }
 
 /* The peers. */

@@ -77,6 +77,7 @@ void operator_stop_one(void)
 {
 	struct slot *victim = &run.slots[below(run.n_slots)];
 	const uint64_t n_incidents = ending_n_incidents();
+	const uint32_t unbarred = CN_DOUBT_OUTVOTED | CN_DOUBT_UNCOMPARED;
 	cn_ns since = run.sim->now;
 	cn_ns slowest = 0;
 	uint32_t watch;
@@ -100,7 +101,9 @@ void operator_stop_one(void)
 		return;
 	}
 	/* The command lets this one stop in any case, to get its old program back (V11). */
-	if (victim->was_faulty && victim->report.sections.logic.verdict == CN_REPLIES_DIFFER) {
+	if (victim->was_faulty &&
+		(victim->report.sections.logic.verdict == CN_REPLIES_DIFFER ||
+			(victim->report.sections.fitness.doubts & unbarred) == unbarred)) {
 		return;
 	}
 	run.marks[MARK_STOPPED]++;

@@ -131,6 +131,22 @@ static void service_of_five__waits_for_a_voter_whose_rules_may_differ(void **sta
 	assert_int_equal(may_stop(), CN_STOP_YES);
 }
 
+static void outvoted_replica_that_serves__may_stop_without_a_spare_copy(void **state)
+{
+	const struct cn_report_sections outvoted = {.logic.verdict = CN_REPLIES_UNDECIDED,
+		.fitness.doubts = CN_DOUBT_OUTVOTED | CN_DOUBT_UNCOMPARED};
+
+	(void)state;
+	set_verdict(1, CN_REPLIES_AGREE, false);
+	set_verdict(0, CN_REPLIES_UNDECIDED, true);
+	assert_int_equal(may_stop(), CN_STOP_NO);
+	s.sections.of[0].at = s.sections.len;
+	s.sections.of[0].len =
+		(uint32_t)cn_report_sections_encode(&outvoted, s.sections.bytes + s.sections.len);
+	s.sections.len += s.sections.of[0].len;
+	assert_int_equal(may_stop(), CN_STOP_YES);
+}
+
 static void one_is_missing__no_copy_to_spare(void **state)
 {
 	(void)state;
@@ -258,6 +274,7 @@ int main(void)
 		TEST(all_ready__no_finding_and_yes),
 		TEST(one_loads__no_copy_to_spare_and_only_it_may_stop),
 		TEST(service_of_five__waits_for_a_voter_whose_rules_may_differ),
+		TEST(outvoted_replica_that_serves__may_stop_without_a_spare_copy),
 		TEST(one_is_missing__no_copy_to_spare),
 		TEST(reports_are_stale__no_copies),
 		TEST(report_predates_the_question_or_the_ring__no),

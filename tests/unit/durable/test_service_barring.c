@@ -169,6 +169,23 @@ static void marked_majority_serves_by_itself(void **state)
 	expect_state_is_trusted(b);
 }
 
+/** B and C elect before the slow disk of A has let it answer. */
+static void marked_majority_waits_for_a_sound_voter(void **state)
+{
+	(void)state;
+	begin_service();
+	take_snapshots();
+	mark(b, CN_DIFFERS_STATE);
+	mark(c, CN_DIFFERS_STATE);
+	cn_bed_serve(COMPARED);
+	a->disk_delay = CN_MS(300);
+	cn_bed_start(b);
+	cn_bed_start(c);
+	cn_bed_serve(CN_SEC(30));
+	assert_int_equal(cn_bed_status(b).counters.snapshots_fetched, 1);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 1);
+}
+
 static void marked_majority_keeps_its_own_states(void **state)
 {
 	(void)state;
@@ -382,6 +399,7 @@ int main(int argc, char **argv)
 		PLAY(sole_voter_outvotes_no_joiner),
 		PLAY(odd_replica_is_found_under_load),
 		PLAY(marked_majority_serves_by_itself),
+		PLAY(marked_majority_waits_for_a_sound_voter),
 		TEST(marked_majority_keeps_its_own_states),
 		TEST(recovered_replica_uses_its_marked_state),
 		PLAY(marks_on_all_replicas_end_when_they_agree),

@@ -71,9 +71,10 @@ if dep_dpdk.found()
   stream_deps += {'dpdk': dep_bare_port, 'floor': [dep_bare_port, dep_crypto, dep_assert_abort]}
 endif
 foreach name, deps : stream_deps
-  executable('stream-' + name, 'stream/stream.c', 'stream/stream_' + name + '.c',
+  executable('stream-' + name, 'stream/arrivals.c', 'stream/stream.c',
+    'stream/stream_' + name + '.c',
     include_directories: root_inc,
-    dependencies: deps)
+    dependencies: [deps, meson.get_compiler('c').find_library('m')])
 endforeach
 
 # A sender that times the gaps between deliveries, for perf/compare/failover.

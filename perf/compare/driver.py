@@ -5,6 +5,7 @@ own, so that whatever happens to it, nothing is left behind and the next one sta
 import argparse
 import dataclasses
 import os
+import re
 import select
 import signal
 import subprocess
@@ -23,11 +24,11 @@ import stalls
 import tables
 from checks import NotRun
 from results import Results, Sheet
-from section import Options, Run, Section, Skipped, say
+from section import Arrivals, Options, Run, Section, Skipped, say
 from sections import SECTIONS
 
 # The options that make a section shorter or narrower than the published one.
-DRAFT = ("quick", "only", "rows", "runs", "duration")
+DRAFT = ("quick", "only", "rows", "rates", "runs", "duration")
 
 
 def positive(text: str) -> float:
@@ -40,6 +41,14 @@ def folder(text: str) -> str:
     if not os.path.isdir(text):
         raise argparse.ArgumentTypeError(f"{text} is no folder")
     return os.path.abspath(text)
+
+
+def arrivals(text: str) -> Arrivals:
+    found = re.fullmatch(r"(\d{1,7})/(\d{1,7})(?:@(\d{1,2}(?:\.\d+)?))?", text)
+    if not found or not int(found[1]) + int(found[2]):
+        raise argparse.ArgumentTypeError(
+            f"'{text}' is not like 200/0, or 5000/5000@1 for a loss of 1 %; one host must send")
+    return Arrivals((int(found[1]), int(found[2])), float(found[3] or 0))
 
 
 def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentParser:
@@ -66,6 +75,9 @@ def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentPar
     p.add_argument("--only", type=lambda text: text.split(","), metavar="SYSTEM,...",
                    help="only these systems; a wrong name lists the sections' own")
     p.add_argument("--rows", default="", metavar="TEXT", help="only cases whose name has TEXT")
+    p.add_argument("--rates", type=arrivals, nargs="+", metavar="N/N[@LOSS]",
+                   help="the rows of the section arrivals: messages a second from each of two "
+                        "hosts, and the per cent of datagrams that are lost")
     p.add_argument("--runs", type=lambda text: int(positive(text)), metavar="N",
                    help="turns of each system (5 in most sections)")
     p.add_argument("--duration", type=positive, metavar="SEC", help="of a sample")

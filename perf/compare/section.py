@@ -39,6 +39,14 @@ class Skipped(Exception):
 FAILURES = (Void, netns.NetnsError, vsrun.Failed, ConsoleError, subprocess.SubprocessError, OSError)
 
 
+@dataclass(frozen=True)
+class Arrivals:
+    """Messages at random times between two hosts."""
+
+    rates: tuple[int, int]  # from each host [1/s]
+    loss: float = 0  # [%]
+
+
 @dataclass
 class Options:
     """The command line, as far as sections look at it; `compare --help` explains each."""
@@ -51,6 +59,7 @@ class Options:
     profiles: str | None
     only: list[str] | None
     rows: str
+    rates: list[Arrivals] | None
     runs: int | None
     duration: float | None
     minutes: float | None

@@ -61,6 +61,13 @@ def pin(pid: int, host: int) -> None:
         os.sched_setaffinity(int(thread), [sorted(os.sched_getaffinity(0))[host - 1]])
 
 
+def schedule(seed: int) -> Words:
+    """The options for one start of cases at random times; see perf/stream/arrivals.h."""
+    path = Path(isolate.directory(), "schedule")
+    path.write_bytes(b"")
+    return {"schedule": path, "seed": seed}
+
+
 @dataclass
 class Contender:
     """A program of perf/stream, and what it needs around it."""
@@ -185,8 +192,9 @@ class AeronBuild:
             driver = str(find("bin/aeronmd"))
         subprocess.run(["cc", "-O3", "-D_GNU_SOURCE", f"-I{ROOT}", "-o", client,
                         *(f"-I{find(header).parent}" for header in ("aeronc.h", "aeronmd.h")),
-                        ROOT / "perf/stream/stream.c", ROOT / "perf/stream/stream_aeron.c",
-                        *libraries], check=True)
+                        *(ROOT / "perf/stream" / name
+                          for name in ("arrivals.c", "stream.c", "stream_aeron.c")),
+                        *libraries, "-lm"], check=True)
         environment = {"LD_LIBRARY_PATH": ":".join(str(path.parent) for path in libraries)}
         said = subprocess.run([driver, "-v"], env=environment, capture_output=True, text=True,
                               check=False).stdout

@@ -172,6 +172,11 @@ class Testbed:
                 tail = "\n".join(self.cluster.log_text(host).splitlines()[-8:])
                 raise netns.NetnsError(f"the daemon of host {host} has ended; its log:\n{tail}")
 
+    def detach_xdp(self) -> None:
+        """The XDP program of a killed contender would slow the next one's sockets."""
+        for node in self.cluster.nodes.values():
+            node.ip("link", "set", "eth0", "xdp", "off")
+
 
 class Pair(Testbed):
     """Two hosts on one veth pair, without a bridge between them."""
@@ -190,8 +195,3 @@ class Pair(Testbed):
 
     def __enter__(self) -> "Pair":
         return self
-
-    def detach_xdp(self) -> None:
-        """The XDP program of a killed contender would slow the next one's sockets."""
-        for node in self.cluster.nodes.values():
-            node.ip("link", "set", "eth0", "xdp", "off")

@@ -6,12 +6,14 @@
  *     host=N hosts=N         this host, from 1, and how many there are
  *     idle=spin|yield|sleep  what follows an empty poll
  *     cpu=N                  pins the loop's thread
- *     cases=CASE,...         `answer`: round trips of 64 bytes; a size: as many as get through
+ *     cases=CASE,...         `answer`: round trips of 64 bytes; a size: as many as get through;
+ *                            RATE/RATE: messages at random times, see arrivals.h
  *     ms=N                   how long a case is measured, after a quarter as long of warm-up
  */
 #include "perf/stream/stream.h"
 
 #include "perf/percentile.h"
+#include "perf/stream/arrivals.h"
 #include "rings/base/clock.h"
 
 #include <inttypes.h>
@@ -31,7 +33,7 @@
 #define REPEAT       CN_MS(100)
 #define REPEAT_POLLS 256u
 
-enum kind { DATA, QUESTION, ANSWER };
+enum kind { DATA, QUESTION, ANSWER, ARRIVAL };
 enum idle { SPIN, YIELD, SLEEP };
 
 /** The start of a message. Its last 8 bytes repeat `number`, so a receiver reads both ends. */
@@ -96,7 +98,9 @@ void stream_received(const void *data, size_t len)
 	if (tail != head.number || head.host > HOSTS_MAX) {
 		stream_fail("a message", "damaged");
 	}
-	if (head.kind == ANSWER) {
+	if (head.kind == ARRIVAL) {
+		arrivals_received(head.number);
+	} else if (head.kind == ANSWER) {
 		answered[head.host] = head.number;
 	} else if (head.n_data != n_data) {
 		stream_fail("a message", "lost or out of order");
@@ -117,7 +121,12 @@ static bool try_send(enum kind kind, uint64_t number, size_t len)
 	return contender_send(message, len);
 }
 
-static void poll_or_idle(void)
+bool stream_arrive(uint64_t number)
+{
+	return try_send(ARRIVAL, number, SMALL);
+}
+
+void stream_poll(void)
 {
 	if (contender_poll()) {
 		return;
@@ -141,7 +150,7 @@ static void ask(cn_ns now)
 	bool sent = try_send(QUESTION, ++question, SMALL);
 
 	for (uint32_t n_polls = 1; !all_answered(); n_polls++) {
-		poll_or_idle();
+		stream_poll();
 		if (n_polls % REPEAT_POLLS == 0 && cn_clock_now() > now + REPEAT) {
 			now = cn_clock_now();
 			sent = false;
@@ -178,7 +187,7 @@ static double flood(size_t len, cn_ns duration)
 			n_data++;
 		}
 		if (n == 0) {
-			poll_or_idle();
+			stream_poll();
 		} else {
 			(void)contender_poll();
 		}
@@ -194,6 +203,7 @@ __attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 	cn_ns duration = CN_MS(ms);
 	size_t len = strtoul(name, NULL, 10);
 	uint64_t before = question + n_data;
+	uint64_t n_arrivals = 0;
 
 	n_empty = 0;
 	if (strcmp(name, "answer") == 0) {
@@ -201,13 +211,16 @@ __attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 		size_t n = round_trips(duration, times);
 		(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64, percentile(times, n, 50),
 			percentile(times, n, 99));
+	} else if (strchr(name, '/') != NULL) {
+		n_arrivals = arrivals_lead(name, ms);
 	} else if (len >= SMALL && len <= STREAM_SIZE_MAX) {
 		(void)flood(len, duration / 4);
 		(void)printf("per_second=%.0f", flood(len, duration));
 	} else {
-		stream_fail(name, "a case is `answer`, or a size from 64 to 1047552");
+		stream_fail(name, "a case is `answer`, RATE/RATE, or a size from 64 to 1047552");
 	}
-	(void)printf(" sent=%" PRIu64 " empty=%" PRIu64 "\n", question + n_data - before, n_empty);
+	(void)printf(" sent=%" PRIu64 " empty=%" PRIu64 "\n",
+		question + n_data - before + n_arrivals, n_empty);
 }
 
 static void lead(void)
@@ -225,7 +238,8 @@ static void lead(void)
 _Noreturn static void follow(void)
 {
 	for (;;) {
-		poll_or_idle();
+		stream_poll();
+		arrivals_follow();
 		if (question != 0 && try_send(ANSWER, question, SMALL)) {
 			question = 0;
 		}
@@ -253,6 +267,7 @@ int main(int argc, char **argv)
 	}
 	const char *waiting = stream_required("idle");
 	idle = strcmp(waiting, "spin") == 0 ? SPIN : strcmp(waiting, "yield") == 0 ? YIELD : SLEEP;
+	arrivals_open();
 	contender_open();
 	if (stream_option("cpu") != NULL) {
 		pin(stream_number(

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import (aeron, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync, examples,
-                      failover, instructions, large, leader, locks, majority, overload, pacing,
-                      rdma_daemons, replicas, service, xdp)
+from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
+                      examples, failover, instructions, large, leader, locks, majority, overload,
+                      pacing, rdma_daemons, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These come first, so that an interrupted run has the README's headline.
     corosync.DEFAULT, failover.FAILOVER, bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
     corosync.NETWORK,
-    aeron.ANSWERS, aeron.RATES,
+    aeron.ANSWERS, aeron.RATES, arrivals.SECTION,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING, locks.LOCKS,

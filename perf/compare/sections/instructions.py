@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -18,23 +19,25 @@ from results import Figures
 from section import BASELINE, CORONET, DAEMONS, Ratio, Run, Section, Skipped, Void
 from sections.bypass import on_memif, two_cpus
 from sections.corosync import GCM
-from stream_load import ANSWER, Contender, Embedded, Native, embedded_kind
+from stream_load import ANSWER, Contender, Embedded, Native, embedded_kind, schedule
 from testbed import Setup, Testbed, init_command
 
 INSTRUCTIONS = "[instructions]"
 LOADS = {"a round trip": ANSWER, "64 B in a flood": "64"}
+ARRIVALS = {"from host 1": "4000/0", "from both hosts": "2000/2000"}
 PAIR = (1, 2)
 SAMPLE_S = 1.0
 # A counter, and the messages that it has seen.
 Count = tuple[Counter, int]
 
 
-def in_process(run: Run, nodes: Contender, load: str) -> Count:
+def in_process(run: Run, nodes: Contender, load: str, empty_max: float = 0.1) -> Count:
+    """`empty_max` polls for each message may return no event."""
     counter = Counter("coronet_send", "coronet_poll", "coronet_wait")
     with nodes.prepared(PAIR):
         line, = nodes.lines(2, [load], run.seconds(SAMPLE_S),
                             [*counter.command, "--zero-before=stream_measure"])
-    if "idle" not in nodes.more and int(line["empty"]) > int(line["sent"]) / 10:
+    if "idle" not in nodes.more and int(line["empty"]) > int(line["sent"]) * empty_max:
         run.note("Some counts are too high: the CPUs were busy, so host 1 often polled in vain.")
     return counter, int(line["sent"])
 
@@ -42,6 +45,13 @@ def in_process(run: Run, nodes: Contender, load: str) -> Count:
 def memif(run: Run, load: str, build: str) -> Count:
     with Testbed(2) as bed:
         return in_process(run, on_memif(run, bed, build), load)
+
+
+def arrivals(run: Run, rates: str, build: str) -> Count:
+    """Messages in the order of the section arrivals, each sent when the one before has arrived."""
+    with Testbed(2) as bed:
+        nodes = replace(on_memif(run, bed, build), more={**schedule(1), "stepped": 1})
+        return in_process(run, nodes, rates, empty_max=1)  # one asks for the token
 
 
 def gcm(run: Run, load: str, build: str) -> Count:
@@ -107,6 +117,8 @@ def instructions(run: Run) -> None:
     nodes = {"embedded, memif": memif, "embedded, knet with AES-GCM": gcm, "daemon, udpu": daemon}
     cases = {**{f"{node}: {title}": partial(count, run, load)
                 for node, count in nodes.items() for title, load in LOADS.items()},
+             **{f"embedded, memif: arrivals {title}": partial(arrivals, run, rates)
+                for title, rates in ARRIVALS.items()},
              **{f"a durable write, {n} in flight": partial(durable, run, n) for n in (1, 256)},
              "a durable write, 256 in flight, with `listen`": partial(durable, run, 256,
                                                                       listens=True)}

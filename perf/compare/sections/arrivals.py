@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Messages at random times from one or both of two hosts, timed one way, beside Aeron."""
+
+import re
+import subprocess
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+
+import hugepages
+import netns
+from results import Figures
+from section import (BASELINE, CORONET, HEADLINE_TURNS, P50, P99, Arrivals, Run, Section, Skipped,
+                     Void)
+from sections.bypass import on_memif, two_cpus
+from sections.xdp import HUGEPAGES_MIB, BareDevice
+from stream_load import Aeron, AeronBuild, Contender, Embedded, embedded_kind, schedule
+from testbed import Pair, Setup, Testbed
+
+ROWS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
+        Arrivals((20000, 20000)), Arrivals((5000, 5000), loss=1))
+SAMPLE_S = 1.0
+LATE, LATER = "later than 1 ms [%]", "more than without loss [%]"
+MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]"}
+AERON = "aeron"
+NODES = {"sockets": "sockets", "xdp": "AF_XDP", "memif": "memif"}
+PREFIXES = {BASELINE: "baseline-", CORONET: ""}
+# The bare device does not repair a loss, and memif does not pass the bridge.
+LOSSLESS = ("bare", "memif", "baseline-memif")
+
+
+def title(row: Arrivals) -> str:
+    return f"{row.rates[0]:,} / {row.rates[1]:,}" + f", {row.loss:g} % loss" * bool(row.loss)
+
+
+def contenders(run: Run, bed: Testbed, aeron: AeronBuild | None) -> dict[str, Contender]:
+    program, spin = run.program("perf/stream-coronet"), {"idle": "spin"}
+    every: dict[str, Contender] = {"bare": BareDevice(bed, run.program("perf/stream-dpdk"))}
+    if aeron:
+        every[AERON] = Aeron(bed, aeron.client, aeron)
+    for system, build in run.builds().items():
+        on_xdp = embedded_kind(netns.CoronetXdp, build)
+        on_xdp.dpdk["hugepages"] = "yes"
+        for name, kind in ("sockets", embedded_kind(netns.Coronet, build)), ("xdp", on_xdp):
+            every[PREFIXES[system] + name] = Embedded(bed, program,
+                                                      Setup(kind, totem=spin, realtime=False))
+        every[PREFIXES[system] + "memif"] = on_memif(run, bed, build)
+    return every
+
+
+def measure(run: Run, contender: Contender, rows: Sequence[Arrivals], turn: int) -> list[Figures]:
+    """From one start. All contenders of a turn get the same times."""
+    contender = replace(contender, more=schedule(turn))
+    try:
+        with contender.prepared((1, 2)):
+            lines = contender.lines(2, [f"{row.rates[0]}/{row.rates[1]}" for row in rows],
+                                    run.seconds(SAMPLE_S))
+    finally:
+        contender.bed.detach_xdp()
+    return [{P50: int(line["p50_ns"]) / 1e3, P99: int(line["p99_ns"]) / 1e3,
+             LATE: 100 * int(line["late"]) / int(line["timed"])} for line in lines]
+
+
+def record(run: Run, row: Arrivals, turn: dict[str, Figures]) -> None:
+    """Adds a turn's figures, which are by system. Multiples are taken within the turn, so that a
+    drift of the machine cancels out."""
+    for system, figures in turn.items():
+        multiples = {name: figures[time] / turn[AERON][time] for time, name in MULTIPLES.items()
+                     if AERON in turn and system != AERON}
+        run.sheet.add(title(row), system, {**figures, **multiples})
+
+
+@contextmanager
+def losing(percent: float) -> Iterator[None]:
+    """The bridge drops datagrams. A filter in the hosts would miss those of AF_XDP."""
+    def nft(*words: str) -> str:
+        return subprocess.run(["nft", *words], stdout=subprocess.PIPE, text=True, check=True).stdout
+
+    nft("add table bridge loss; add chain bridge loss forward { type filter hook forward "
+        "priority 0; }; add rule bridge loss forward meta l4proto udp counter "
+        f"numgen random mod 1000000 < {round(percent * 10000)} drop")
+    try:
+        yield
+        if not re.search(r"counter packets [1-9]", nft("list table bridge loss")):
+            raise Void("no datagram has passed the bridge's filter")
+    finally:
+        nft("delete table bridge loss")
+
+
+def without_loss(run: Run, aeron: AeronBuild | None, rows: Sequence[Arrivals]) -> None:
+    with Pair() as bed:
+        every = contenders(run, bed, aeron)
+        for turn in run.turns(HEADLINE_TURNS):
+            found: dict[Arrivals, dict[str, Figures]] = {row: {} for row in rows}
+            for system, contender in every.items():
+                if todo := [row for row in rows if run.wants(title(row), system)]:
+                    with run.attempt(map(title, todo), system):
+                        for row, figures in zip(todo, measure(run, contender, todo, turn)):
+                            found[row][system] = figures
+            for row in rows:
+                record(run, row, found[row])
+
+
+def with_loss(run: Run, aeron: AeronBuild | None, row: Arrivals) -> None:
+    """The host's own stalls make messages late too, so each turn also measures without loss."""
+    with Testbed(2) as bed:
+        every = {system: contender for system, contender in contenders(run, bed, aeron).items()
+                 if system not in LOSSLESS and run.wants(title(row), system)}
+        for turn in run.turns(HEADLINE_TURNS):
+            found = {}
+            for system, contender in every.items():
+                with run.attempt([title(row)], system):
+                    calm, = measure(run, contender, [row], turn)
+                    with losing(row.loss):
+                        lossy, = measure(run, contender, [row], turn)
+                    found[system] = {**lossy, LATER: lossy[LATE] - calm[LATE]}
+            record(run, row, found)
+
+
+def arrivals(run: Run) -> None:
+    two_cpus()
+    rows = list(dict.fromkeys(run.options.rates or ROWS))
+    aeron = AeronBuild.of(run)
+    with hugepages.reserved(HUGEPAGES_MIB) as has_pages:
+        if not has_pages:
+            raise Skipped(f"{HUGEPAGES_MIB} MiB of hugepages cannot be reserved")
+        without_loss(run, aeron, [row for row in rows if not row.loss])
+        for row in rows:
+            if row.loss:
+                with_loss(run, aeron, row)
+
+
+SECTION = Section(
+    "arrivals", "messages at random times, one way, beside Aeron", arrivals, 480, {
+        "bare": "the bare AF_XDP device", AERON: "Aeron, invoker",
+        **{PREFIXES[system] + name: f"{of} on {device}" for name, device in NODES.items()
+           for system, of in ((BASELINE, "baseline"), (CORONET, "Coronet"))}},
+    on_request=True, controls=tuple(PREFIXES[BASELINE] + name for name in NODES))

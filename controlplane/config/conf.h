@@ -151,6 +151,7 @@ struct cn_conf_system {
 struct cn_conf_ipc {
 	enum cn_conf_hugepages hugepages;
 	uint32_t hugepage_budget_mib;
+	uint32_t prefault_budget_mib;
 	uint32_t client_backlog_mib;
 	uint32_t client_patience_ms; /**< 0: a slow client never slows the ring */
 };

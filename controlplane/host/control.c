@@ -13,6 +13,7 @@
 #include "controlplane/status/replica_collect.h"
 #include "dataplane/core/idle.h"
 #include "dataplane/transport/socket.h"
+#include "rings/arena/resident.h"
 #include "rings/base/clock.h"
 
 #include <errno.h>
@@ -433,7 +434,7 @@ static void start_watcher(struct cn_control *c)
 	}
 }
 
-enum cn_exit_status cn_control_open(
+static enum cn_exit_status open_control(
 	const struct cn_control_conf *conf, struct cn_control **ret, char *errbuf, size_t errlen)
 {
 	struct cn_control *c = calloc(1, sizeof *c);
@@ -462,6 +463,27 @@ enum cn_exit_status cn_control_open(
 	start_watcher(c);
 	*ret = c;
 	return CN_EXIT_OK;
+}
+
+enum cn_exit_status cn_control_open(
+	const struct cn_control_conf *conf, struct cn_control **ret, char *errbuf, size_t errlen)
+{
+	struct cn_resident *resident = NULL;
+	int rc = cn_planes_prefault_budget(conf->conf) != 0
+			 ? cn_resident_begin(conf->guest == NULL, &resident)
+			 : 0;
+	enum cn_exit_status status = open_control(conf, ret, errbuf, errlen);
+
+	if (rc == 0) {
+		rc = cn_resident_end(resident, status == CN_EXIT_OK);
+	}
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Cannot read /proc/self/maps (%s): the poll thread will take page faults. "
+			"Mount /proc, or set ipc.prefault_budget: 0.",
+			strerrordesc_np(-rc));
+	}
+	return status;
 }
 
 struct cn_core *cn_control_core(struct cn_control *c)

@@ -12,6 +12,7 @@
 #include "controlplane/log/log.h"
 #include "dataplane/core/idle.h"
 #include "rings/base/clock.h"
+#include "rings/base/prefault.h"
 
 /** Memory that an engine wants and that could not be had is tried again after so long. */
 #define GROW_RETRY CN_MS(100)
@@ -28,6 +29,9 @@ static void give_memory(struct cn_control *c, uint32_t idx)
 
 	if (g->mem == NULL) {
 		g->mem = cn_loader_alloc(c->planes.loader, idx, g->bytes);
+	}
+	if (g->mem != NULL && cn_planes_prefault_budget(c->conf.conf) != 0) {
+		(void)cn_prefault(g->mem, g->bytes, true);
 	}
 	it.grow.mem = g->mem;
 	if (g->mem != NULL && cn_channel_command(c->planes.channel, &it)) {

@@ -11,6 +11,7 @@
 
 #include "dataplane/totem/pack.h"
 #include "rings/base/assert.h"
+#include "rings/base/prefault.h"
 #include "rings/ring/pool.h"
 
 #include <errno.h>
@@ -70,6 +71,17 @@ static void tell_no_memory(struct cn_effects_host *h, size_t bytes)
 	}
 }
 
+/** Zeroed memory that the poll thread will use. */
+static void *alloc_for_data(const struct cn_effects_host *h, size_t len)
+{
+	void *mem = calloc(1, len);
+
+	if (mem != NULL && h->conf.prefaults) {
+		(void)cn_prefault(mem, len, true);
+	}
+	return mem;
+}
+
 static struct cn_ring *op_ring_alloc(void *env)
 {
 	struct cn_effects_host *h = env;
@@ -81,7 +93,7 @@ static struct cn_ring *op_ring_alloc(void *env)
 	if (h->n_rings == RINGS_MAX) {
 		return NULL;
 	}
-	m = calloc(1, sizeof *m);
+	m = alloc_for_data(h, sizeof *m);
 	if (m == NULL) {
 		tell_no_memory(h, sizeof *m);
 		return NULL;
@@ -131,6 +143,9 @@ static bool make_slots(struct cn_effects_host *h, uint32_t n)
 		if (slot == NULL) {
 			return false;
 		}
+		if (h->conf.prefaults) {
+			(void)cn_prefault(slot, CN_SLOT_BYTES, true);
+		}
 		h->slots[h->n_slots++] = slot;
 	}
 	return true;
@@ -159,7 +174,7 @@ static bool add_slots(struct cn_effects_host *h, struct cn_install *in, uint32_t
 static struct cn_install *op_install_alloc(void *env, uint32_t n_members)
 {
 	struct cn_effects_host *h = env;
-	struct cn_install *in = calloc(1, sizeof *in);
+	struct cn_install *in = alloc_for_data(h, sizeof *in);
 
 	if (in == NULL || !track_install(h, NULL, in)) {
 		free(in);
@@ -354,7 +369,7 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_PONG});
 		break;
 	case CN_EVT_SLOT:
-		if (h->ops->slot_idle != NULL) {
+		if (h->ops->slot_idle != NULL && !h->conf.prefaults) {
 			h->ops->slot_idle(h->env, it->slot);
 		}
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_SLOT, .slot = it->slot});
@@ -477,6 +492,11 @@ int cn_effects_open(const struct cn_effects_conf *conf, const struct cn_effects_
 	if (h->memb == NULL) {
 		cn_effects_close(h);
 		return -ENOMEM;
+	}
+	if (conf->prefaults) {
+		/* Mapping megabytes while a ring forms could outlast a short timeout. If memory is
+		 * lacking now, op_install_alloc() asks again and reports it. */
+		(void)make_slots(h, CN_MIN(CN_PACK_SETS * conf->n_nodes + 1, CN_PACK_SLOTS));
 	}
 	*ret = h;
 	return 0;

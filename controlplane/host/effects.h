@@ -45,6 +45,8 @@ struct cn_effects_conf {
 	struct cn_memb_conf memb;
 	struct cn_channel *channel;
 	struct cn_pool *pool; /**< the control plane's frames */
+	bool prefaults;       /**< what the data plane gets is resident, and stays so */
+	uint32_t n_nodes;     /**< of the nodelist */
 };
 
 /** @return 0; -ENOMEM. @role control */

@@ -7,9 +7,11 @@
 
 #include "ipc-shm/server/desk.h"
 #include "ipc-shm/server/hugepage_budget.h"
+#include "ipc-shm/server/prefault_queue.h"
 #include "ipc-shm/server/report.h"
 #include "ipc-shm/server/session.h"
 #include "rings/base/assert.h"
+#include "rings/base/prefault.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -36,6 +38,7 @@ struct cn_server {
 	struct cn_server_conf conf;
 	struct cn_report report;
 	struct cn_hugepage_budget hugepages;
+	struct cn_prefault_queue prefault;
 	struct cn_server_page pages[CN_ATTACH_PAGES_MAX];
 	char *dir;
 	int listener;
@@ -84,6 +87,7 @@ int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret)
 	s->hugepages = (struct cn_hugepage_budget){.want = conf->hugepages,
 		.limit = conf->hugepage_budget,
 		.logged_shortage = conf->plain_told};
+	s->prefault.limit = conf->prefault_budget;
 	s->listener = -1;
 	s->retry = CN_NEVER;
 	s->resume = CN_NEVER;
@@ -222,38 +226,17 @@ uint64_t cn_server_hugepage_bytes(const struct cn_server *s)
 	return s->hugepages.used;
 }
 
-/** How full a ring is [%]. A client may write anything into its index. */
-static uint32_t fill_of(const struct cn_spsc_var_ctl *ctl, uint32_t cap)
-{
-	/* Relaxed: a figure, which may be a moment old. */
-	uint64_t used = __atomic_load_n(&ctl->published, __ATOMIC_RELAXED) -
-			__atomic_load_n(&ctl->released, __ATOMIC_RELAXED);
-
-	return used > cap ? 0 : (uint32_t)(used * 100 / cap);
-}
-
 void cn_server_each(const struct cn_server *s,
 	void (*fn)(void *env, const struct cn_server_client *c), void *env)
 {
 	for (uint32_t i = 0; i < s->conf.n_clients; i++) {
 		const struct cn_session *ss = s->slots[i];
-		const struct cn_client *d;
 		struct cn_server_client c;
 
 		if (ss == NULL || ss->state != CN_SESSION_OPEN) {
 			continue;
 		}
-		c = (struct cn_server_client){.id = ss->id, .pid = ss->pid, .service = ss->service};
-		/* The desk counts them; relaxed: figures, which may be a moment old. */
-		d = ss->client;
-		c.held = __atomic_load_n(&d->waiting, __ATOMIC_RELAXED);
-		c.waiting = __atomic_load_n(&d->flow.waiting, __ATOMIC_RELAXED);
-		c.holds = __atomic_load_n(&d->holds, __ATOMIC_RELAXED);
-		c.refused = __atomic_load_n(&d->refused, __ATOMIC_RELAXED);
-		c.events = __atomic_load_n(&d->flow.count, __ATOMIC_RELAXED);
-		c.replies = __atomic_load_n(&d->replies, __ATOMIC_RELAXED) + ss->replies;
-		c.to_it = fill_of(&d->shared->deliver, d->ring_cap);
-		c.from_it = fill_of(&d->shared->submit, d->ring_cap);
+		cn_session_figures(ss, &c);
 		fn(env, &c);
 	}
 }
@@ -500,19 +483,9 @@ static void on_hello(struct cn_server *s, struct cn_session *ss, cn_ns now)
 	make_offer(s, ss, now);
 }
 
-static void on_mapped(struct cn_server *s, struct cn_session *ss, cn_ns now)
+/* Gives the client to its desk, unless sealing its memory has ended with the error `err`. */
+static void hand_over(struct cn_server *s, struct cn_session *ss, int err, cn_ns now)
 {
-	struct cn_attach_ready ready;
-	int err;
-
-	if (!cn_session_take(ss, &ready, sizeof ready)) {
-		return;
-	}
-	if (ready.magic != CN_ATTACH_MAGIC || ready.status != CN_CS_OK || ss->in_len != 0) {
-		hang_up(s, ss, now);
-		return;
-	}
-	err = cn_session_seal(ss);
 	if (err == 0) {
 		err = cn_desk_doorbell_add(
 			desk_of(s, ss), cn_wake_fd(&ss->client->doorbell), ss->id);
@@ -529,6 +502,24 @@ static void on_mapped(struct cn_server *s, struct cn_session *ss, cn_ns now)
 	}
 	ss->state = CN_SESSION_OPENING;
 	s->n_attaching--;
+}
+
+static void on_mapped(struct cn_server *s, struct cn_session *ss, cn_ns now)
+{
+	struct cn_attach_ready ready;
+
+	if (!cn_session_take(ss, &ready, sizeof ready)) {
+		return;
+	}
+	if (ready.magic != CN_ATTACH_MAGIC || ready.status != CN_CS_OK || ss->in_len != 0) {
+		hang_up(s, ss, now);
+		return;
+	}
+	int err = cn_session_seal(ss);
+	ss->state = CN_SESSION_MAPPED;
+	if (err != 0 || is_own(s, ss) || !cn_prefault_queue_add(&s->prefault, ss, &s->report)) {
+		hand_over(s, ss, err, now);
+	}
 }
 
 /* The service has taken the client, or not. */
@@ -598,6 +589,7 @@ static void session_ready(struct cn_server *s, struct cn_session *ss, cn_ns now)
 	case CN_SESSION_OFFERED:
 		on_mapped(s, ss, now);
 		break;
+	case CN_SESSION_MAPPED:
 	case CN_SESSION_OPENING:
 		if ((uint32_t)n == sizeof ss->in) {
 			hang_up(s, ss, now); /* no honest client sends that much unanswered */
@@ -618,7 +610,7 @@ static void hang_up(struct cn_server *s, struct cn_session *ss, cn_ns now)
 
 	cn_assert(was != CN_SESSION_GOING);
 	s->conf.ops->unwatch(s->conf.env, ss->fd);
-	if (was == CN_SESSION_HELLO || was == CN_SESSION_OFFERED) {
+	if (was < CN_SESSION_OPENING) {
 		s->n_attaching--;
 		forget(s, ss);
 		return;
@@ -641,6 +633,7 @@ static void forget(struct cn_server *s, struct cn_session *ss)
 		cn_desk_doorbell_del(desk_of(s, ss), cn_wake_fd(&ss->client->doorbell));
 	}
 	cn_hugepage_budget_refund(&s->hugepages, ss);
+	cn_prefault_queue_remove(&s->prefault, ss);
 	s->n_going -= ss->state == CN_SESSION_GOING;
 	s->slots[(uint32_t)ss->id] = NULL;
 	s->n_sessions--;
@@ -703,6 +696,9 @@ static bool supply(struct cn_server *s)
 		struct cn_desk_item it = {
 			.kind = CN_DESK_CMD_CHUNK, .chunk = cn_flow_chunk_alloc()};
 
+		if (it.chunk != NULL && s->prefault.limit != 0) {
+			(void)cn_prefault(it.chunk, CN_FLOW_CHUNK, true);
+		}
 		if (it.chunk == NULL) {
 			s->starved_due += s->chunks_due;
 			s->chunks_due = 0;
@@ -746,6 +742,11 @@ static void work_off(struct cn_server *s, cn_ns now)
 
 void cn_server_on_time(struct cn_server *s, cn_ns now)
 {
+	struct cn_session *prefaulted = cn_prefault_queue_step(&s->prefault);
+
+	if (prefaulted != NULL) {
+		hand_over(s, prefaulted, 0, now);
+	}
 	if (now >= s->retry) {
 		work_off(s, now);
 	}
@@ -768,7 +769,7 @@ void cn_server_on_time(struct cn_server *s, cn_ns now)
 
 cn_ns cn_server_deadline(const struct cn_server *s)
 {
-	cn_ns at = cn_ns_min(s->retry, s->resume);
+	cn_ns at = s->prefault.first != NULL ? 0 : cn_ns_min(s->retry, s->resume);
 
 	for (uint32_t i = 0; s->n_attaching != 0 && i < s->conf.n_clients; i++) {
 		const struct cn_session *ss = s->slots[i];

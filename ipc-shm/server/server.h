@@ -64,6 +64,9 @@ struct cn_server_conf {
 	const char *dir;    /**< runtime directory, whose last part is made; NULL: do not listen */
 	enum cn_hugepages_want hugepages; /**< for the queues of groups */
 	uint64_t hugepage_budget;         /**< the most that those may take [bytes] */
+	/** The most of `desk`'s clients' queues that is mapped before it gets them [bytes]. Unless
+	 * it is 0, so is each chunk. */
+	uint64_t prefault_budget;
 	bool plain_told; /**< it has already been logged that there are no hugepages */
 	struct cn_desk *desk;
 	/** Desk of the services that are served on this thread, or NULL. It gets commands by call;
@@ -140,7 +143,8 @@ void cn_server_ready(struct cn_server *s, uint64_t tag, cn_ns now);
 void cn_server_event(struct cn_server *s, const struct cn_desk_item *it, cn_ns now);
 
 /**
- * Does what is due: sends commands again, drops clients that do not complete the handshake.
+ * Does what is due: sends commands again, drops clients that do not complete the handshake, maps
+ * some pages of a new client.
  *
  * @param s   server
  * @param now time

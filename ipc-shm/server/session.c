@@ -14,8 +14,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define SKIP_BYTES (CN_DESK_SKIP_WORDS(CN_SHARED_RING) * sizeof(uint64_t))
-
 struct cn_session *cn_session_new(int fd, uint64_t id, cn_ns now)
 {
 	struct cn_session *s = calloc(1, sizeof *s);
@@ -46,7 +44,7 @@ void cn_session_free(struct cn_session *s)
 	if (s->client != NULL) {
 		cn_wake_close(&s->client->doorbell);
 		if (s->client->skip != NULL) {
-			(void)munmap(s->client->skip, SKIP_BYTES); /* our own mapping */
+			(void)munmap(s->client->skip, CN_SESSION_SKIP_BYTES); /* our own mapping */
 		}
 		free(s->client);
 	}
@@ -122,7 +120,8 @@ int cn_session_build(struct cn_session *s, enum cn_hugepages_want want)
 	c->direct_data = s->map[CN_SESSION_DIRECT].base;
 	c->ring_cap = CN_SHARED_RING;
 	/* Pages of its own: an ordinary client's map stays empty and is never touched. */
-	skip = mmap(NULL, SKIP_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	skip = mmap(NULL, CN_SESSION_SKIP_BYTES, PROT_READ | PROT_WRITE,
+		MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (skip == MAP_FAILED) {
 		return -ENOMEM;
 	}
@@ -198,4 +197,30 @@ void cn_session_reply(struct cn_session *s, uint32_t error, const void *data, ui
 	cn_assert(s->state == CN_SESSION_OPEN);
 	cn_reply_post(&sh->reply[CN_SHARED_CONTROL], &sh->sleeping[CN_SHARED_CONTROL].word,
 		&s->replies, error, data, len);
+}
+
+/** How full a ring is [%]. A client may write anything into its index. */
+static uint32_t fill_of(const struct cn_spsc_var_ctl *ctl, uint32_t cap)
+{
+	/* Relaxed: a figure, which may be a moment old. */
+	uint64_t used = __atomic_load_n(&ctl->published, __ATOMIC_RELAXED) -
+			__atomic_load_n(&ctl->released, __ATOMIC_RELAXED);
+
+	return used > cap ? 0 : (uint32_t)(used * 100 / cap);
+}
+
+void cn_session_figures(const struct cn_session *s, struct cn_server_client *ret)
+{
+	const struct cn_client *d = s->client;
+
+	*ret = (struct cn_server_client){.id = s->id, .pid = s->pid, .service = s->service};
+	/* The desk counts them; relaxed: figures, which may be a moment old. */
+	ret->held = __atomic_load_n(&d->waiting, __ATOMIC_RELAXED);
+	ret->waiting = __atomic_load_n(&d->flow.waiting, __ATOMIC_RELAXED);
+	ret->holds = __atomic_load_n(&d->holds, __ATOMIC_RELAXED);
+	ret->refused = __atomic_load_n(&d->refused, __ATOMIC_RELAXED);
+	ret->events = __atomic_load_n(&d->flow.count, __ATOMIC_RELAXED);
+	ret->replies = __atomic_load_n(&d->replies, __ATOMIC_RELAXED) + s->replies;
+	ret->to_it = fill_of(&d->shared->deliver, d->ring_cap);
+	ret->from_it = fill_of(&d->shared->submit, d->ring_cap);
 }

@@ -15,12 +15,14 @@
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
+struct cn_server_client;
 struct cn_server_page;
 
 /** How far a client has come. */
 enum cn_session_state {
 	CN_SESSION_HELLO,   /**< connected, no HELLO yet */
 	CN_SESSION_OFFERED, /**< has the memory, but has not mapped it yet */
+	CN_SESSION_MAPPED,  /**< waits in prefault_queue.h */
 	CN_SESSION_OPENING, /**< handed to the desk, no answer yet */
 	CN_SESSION_OPEN,    /**< works */
 	CN_SESSION_GOING    /**< hung up or cut off; the desk still has it */
@@ -29,6 +31,9 @@ enum cn_session_state {
 /** Objects of memory: those of enum cn_attach_fd before the doorbell, and cpg's direct queue. */
 #define CN_SESSION_DIRECT ((unsigned)CN_ATTACH_DOORBELL)
 #define CN_SESSION_SHMS   (CN_SESSION_DIRECT + 1)
+
+/** Of a client's `skip`. */
+#define CN_SESSION_SKIP_BYTES (CN_DESK_SKIP_WORDS(CN_SHARED_RING) * sizeof(uint64_t))
 
 struct cn_session {
 	uint64_t id; /**< generation in the upper half, slot in the lower */
@@ -44,6 +49,8 @@ struct cn_session {
 	uint32_t in_len;          /**< bytes in `in` */
 	struct cn_client *client; /**< the desk's from OPENING until it is released */
 	uint64_t hugepage_bytes;  /**< charged to the hugepage budget */
+	bool is_prefaulted;       /**< charged to the prefault budget */
+	struct cn_session *prefault_next;
 	struct cn_shm shm[CN_SESSION_SHMS];
 	struct cn_shm_map map[CN_SESSION_SHMS];
 	/** What the client has sent, until it is complete. */
@@ -129,5 +136,8 @@ CN_MUST_CHECK bool cn_session_take(struct cn_session *s, void *ret, uint32_t len
  * @role control
  */
 void cn_session_reply(struct cn_session *s, uint32_t error, const void *data, uint32_t len);
+
+/** The statistics of a session that is OPEN. @role control */
+void cn_session_figures(const struct cn_session *s, struct cn_server_client *ret);
 
 #endif

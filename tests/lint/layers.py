@@ -172,6 +172,8 @@ PURE_EXCEPTIONS = [
     ("ipc-shm/replication/sessions/timers.c", "xxhash.h", "same"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("rings/base/descriptor.h", "unistd.h", "pure.sh refuses protocol code that closes one"),
+    ("rings/base/prefault.h", "sys/mman.h", "pure.sh refuses protocol code that maps pages"),
+    ("rings/base/prefault.h", "unistd.h", "same"),
     ("rings/base/pipe_read.h", "errno.h", "pure.sh refuses protocol code that reads a file"),
     ("rings/base/pipe_read.h", "poll.h", "same"),
     ("rings/base/pipe_read.h", "unistd.h", "same"),

@@ -44,6 +44,8 @@ OTHER_SCHEDULE = {
     "integration/replicas/test_full_links.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
     "integration/system/test_hugepages.py": When.ALONE,
+    # Counts page faults, which the compaction of memory for another script's hugepages causes too.
+    "integration/system/test_page_faults.py": When.ALONE,
     # Changes the host's number of hugepages.
     "integration/test_quickstart_root.py": When.ALONE,
     # Compiles the product, on all CPUs.

@@ -496,6 +496,12 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Hugepages for clients' queues. Each libcpg handle or libcoronet group "
 			"takes 4 MiB while the budget lasts; further ones, and all other "
 			"handles, use normal pages."},
+	{"ipc.prefault_budget", U32, RESTART, .unit = "MiB", .max = 65536, .deflt = "320",
+		CONF(ipc.prefault_budget_mib),
+		.help = "With `idle: spin` or `yield`, the node makes its memory resident at the "
+			"start, so that the poll thread takes no page fault. It does the same with "
+			"5 MiB of queues for each libcpg handle or libcoronet group, while this "
+			"budget lasts. 0: all pages come at their first use."},
 	{"ipc.client_backlog", U32, RESTART, .unit = "MiB", .min = 2, .max = 65536, .deflt = "64",
 		CONF(ipc.client_backlog_mib),
 		.help = "Undelivered data that is kept for one slow client. When half of this "

@@ -23,6 +23,7 @@
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
 #include "rings/base/assert.h"
+#include "rings/base/prefault.h"
 #include "rings/ring/pool.h"
 #include "rings/wake/thread.h"
 
@@ -389,6 +390,11 @@ static enum cn_idle idle_of(const struct cn_conf *conf)
 	}
 }
 
+uint64_t cn_planes_prefault_budget(const struct cn_conf *conf)
+{
+	return idle_of(conf) != CN_IDLE_BLOCK ? (uint64_t)conf->ipc.prefault_budget_mib << 20 : 0;
+}
+
 static int open_core(struct cn_planes *p)
 {
 	struct cn_core_conf cc = {.size = sizeof cc,
@@ -577,6 +583,7 @@ static void *data_main(void *arg)
 	struct cn_planes *p = arg;
 
 	(void)pthread_setname_np(pthread_self(), "coronet-poll");
+	cn_prefault_stack();
 	cn_core_run(p->core);
 	if (p->demotion != NULL) {
 		cn_demotion_end(p->demotion); /* the thread's id may be reused */

@@ -167,4 +167,11 @@ void cn_planes_describe(const struct cn_planes *p, char *buf, size_t cap);
 /** @return true if hugepages would have been used but there were none. @role control */
 bool cn_planes_lacks_hugepages(const struct cn_planes *p);
 
+/**
+ * @return ipc.prefault_budget if the poll thread never sleeps [bytes]; 0: no memory is made
+ *         resident before its first use
+ * @role control
+ */
+uint64_t cn_planes_prefault_budget(const struct cn_conf *conf);
+
 #endif

@@ -8,6 +8,7 @@
 #include "ipc-shm/client/conn_state.h"
 #include "ipc-shm/client/local_node.h"
 #include "rings/base/clock.h"
+#include "rings/base/prefault.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
@@ -144,14 +145,11 @@ static int fd_of(void *env)
 	return l->conn->fd;
 }
 
-static void prefault_queue(const struct link *l, const struct cn_shm_map *m)
+static void prefault_map(const struct link *l, const struct cn_shm_map *m, bool writable)
 {
-	size_t size = m->size / 2; /* a queue is mapped twice */
-
-	for (size_t at = 0; at < size; at += PREFAULT_CHUNK) {
-		/* If this fails, as it does before Linux 5.14, pages come at their first use. */
-		if (madvise((uint8_t *)m->base + at, CN_MIN(size - at, (size_t)PREFAULT_CHUNK),
-			    MADV_POPULATE_WRITE) != 0) {
+	for (size_t at = 0; at < m->size; at += PREFAULT_CHUNK) {
+		if (!cn_prefault((uint8_t *)m->base + at,
+			    CN_MIN(m->size - at, (size_t)PREFAULT_CHUNK), writable)) {
 			return;
 		}
 		if (l->node != NULL) {
@@ -160,20 +158,41 @@ static void prefault_queue(const struct link *l, const struct cn_shm_map *m)
 	}
 }
 
+/** Nothing has used the direct queue yet, so only a polling node can have allocated its pages. */
+static bool node_has_prefaulted(const struct cn_conn *c)
+{
+	unsigned char page = 0;
+
+	return c->direct_map.base != NULL && mincore(c->direct_map.base, 1, &page) == 0 &&
+	       (page & 1) != 0;
+}
+
 /**
- * Allocates the queues' pages. Otherwise, until both queues have wrapped, a few percent of small
- * messages wait for an allocation that can take as long as a round trip. The daemon's own mapping
- * still faults once for each page, which is much cheaper.
+ * Maps the queues' pages. Otherwise, until both queues have wrapped, a few percent of small
+ * messages wait for an allocation that can take as long as a round trip.
+ *
+ * Pages that a polling node has allocated cost nothing more, so all of them are mapped. On an
+ * embedded node the caller's thread is the poll thread, and its stack is mapped too.
  */
 static void prefault(struct link *l)
 {
-	l->prefaulted = __atomic_fetch_add(&n_prefaulted, 1, __ATOMIC_RELAXED) < PREFAULTED_MAX;
-	if (!l->prefaulted) {
+	const struct cn_conn *c = l->conn;
+
+	if (node_has_prefaulted(c)) {
+		prefault_map(l, &c->map[CN_ATTACH_SHARED], true);
+		prefault_map(l, &c->direct_map, true);
+		prefault_map(l, &c->page_map, false);
+		if (l->node != NULL) {
+			cn_prefault_stack();
+		}
+	} else if (__atomic_fetch_add(&n_prefaulted, 1, __ATOMIC_RELAXED) < PREFAULTED_MAX) {
+		l->prefaulted = true;
+	} else {
 		(void)__atomic_fetch_sub(&n_prefaulted, 1, __ATOMIC_RELAXED);
 		return;
 	}
-	prefault_queue(l, &l->conn->map[CN_ATTACH_SUBMIT]);
-	prefault_queue(l, &l->conn->map[CN_ATTACH_DELIVER]);
+	prefault_map(l, &c->map[CN_ATTACH_SUBMIT], true);
+	prefault_map(l, &c->map[CN_ATTACH_DELIVER], true);
 }
 
 static void uncount_prefaulted(const struct link *l)

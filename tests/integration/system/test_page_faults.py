@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A polling node's poll thread takes no page fault once its clients have joined, and clients cannot
+make the node hold more memory for that than ipc.prefault_budget allows."""
+
+import contextlib
+import re
+import signal
+import subprocess
+import sys
+from functools import partial
+from pathlib import Path
+
+import harness
+import netns
+import vsrun
+from checks import NotRun, expect, expect_equal
+from clusterconf import Knet
+from hugepages import reserved
+
+PATIENCE_S = 120
+# So many faults at most are put down to pages that the kernel has moved meanwhile.
+MOVED_MAX = 16
+KEY = Knet(crypto="openssl")
+
+
+def poll_thread(cluster, nodeid):
+    """Its file of statistics."""
+    tasks = Path(f"/proc/{cluster.nodes[nodeid].daemon.pid}/task")
+    return next(str(task / "stat") for task in tasks.iterdir()
+                if (task / "comm").read_text(encoding="ascii") == "coronet-poll\n")
+
+
+def counts(cluster, program, embedded):
+    """The faults of each node's poll thread, by node and load."""
+    if not embedded:
+        cluster.start()
+        cluster.wait_ring([1, 2])
+    outputs = {nodeid: Path(node.dir, "faults") for nodeid, node in cluster.nodes.items()}
+    members = []
+    for nodeid, node in cluster.nodes.items():
+        words = (["embedded", node.conf, node.kind.engine_dir(node)] if embedded
+                 else ["daemon", poll_thread(cluster, nodeid)])
+        with outputs[nodeid].open("w", encoding="ascii") as out:
+            members.append(cluster.popen(nodeid, [program, *words], stdout=out,
+                                         stderr=subprocess.STDOUT))
+
+    def said():
+        return {nodeid: path.read_text(encoding="ascii") for nodeid, path in outputs.items()}
+
+    def is_done():
+        expect(all(member.poll() is None for member in members), lambda: f"an end: {said()}")
+        return all(text.endswith("done\n") for text in said().values())
+
+    vsrun.wait_for(is_done, PATIENCE_S, "the loads do not end")
+    return {f"node {nodeid}, {load}": int(count) for nodeid, text in said().items()
+            for load, count in re.findall(r"(?m)^(.+): (\d+)$", text)}
+
+
+def pages_moved():
+    """By the kernel, since the host has started. Each page that it moves is unmapped meanwhile."""
+    found = re.search(r"pgmigrate_success (\d+)", Path("/proc/vmstat").read_text(encoding="ascii"))
+    return int(found[1]) if found else 0
+
+
+def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="no"):
+    program = f"{args.build}/tests/integration/page_faults"
+    if re.search(r"lib[at]san", subprocess.run(["ldd", program], capture_output=True, text=True,
+                                               check=True).stdout):
+        raise NotRun("a sanitizer's own memory takes page faults")
+    with contextlib.ExitStack() as stack:
+        if hugepages == "yes" and not stack.enter_context(reserved(128)):
+            raise NotRun("the host does not give hugepages")
+        kinds = {nodeid: kind.of_build(args.build) for nodeid in (1, 2)}
+        moved = pages_moved()
+        found = counts(stack.enter_context(netns.Cluster(
+            kinds, transport, totem={"idle": "yield"},
+            extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n")), program, embedded)
+    expect_equal("loads", len(found), 10)
+    if 0 < sum(found.values()) <= min(pages_moved() - moved, MOVED_MAX):
+        raise NotRun(f"the kernel has compacted memory, which may explain the faults of {found}")
+    expect_equal("page faults", {load: count for load, count in found.items() if count}, {})
+    return "none in five loads on both nodes"
+
+
+def resident_clients(cluster):
+    """How many clients' direct queues have pages. Nothing here uses those queues."""
+    smaps = Path(f"/proc/{cluster.nodes[1].daemon.pid}/smaps").read_text(encoding="ascii")
+    sizes = re.findall(r"memfd:coronet-direct.*\n(?:.*\n)*?Rss: +(\d+)", smaps)
+    return sum(int(kib) != 0 for kib in sizes) // 2  # each is mapped twice
+
+
+@contextlib.contextmanager
+def one_node(args, idle, budget_mib):
+    with netns.Cluster({1: netns.Coronet.of_build(args.build)}, totem={"idle": idle},
+                       extra=f"ipc {{\n\tprefault_budget: {budget_mib}\n}}\n") as cluster:
+        cluster.start()
+        cluster.wait_ring([1])
+        yield cluster
+
+
+def hold(cluster, count):
+    """A process with so many handles of libcpg."""
+    holder = cluster.popen(1, [sys.executable, f"{harness.FOLDER}/cpgcall.py", "hold", str(count)],
+                           cluster.nodes[1].kind.load_env(), stdin=subprocess.PIPE,
+                           stdout=subprocess.PIPE, text=True)
+    expect_equal(f"the holder of {count} handles", holder.stdout.readline(), "ready\n")
+    return holder
+
+
+def end(cluster, holder):
+    holder.kill()
+    holder.wait()
+    maps = Path(f"/proc/{cluster.nodes[1].daemon.pid}/maps")
+    vsrun.wait_for(lambda: "coronet-direct" not in maps.read_text(encoding="ascii"), PATIENCE_S,
+                   "the queues of a dead client stay")
+
+
+def budget(args):
+    with one_node(args, "yield", 17) as cluster:
+        for _ in range(2):  # the second holder gets what the first has given back
+            holder = hold(cluster, 8)
+            expect_equal("resident clients", resident_clients(cluster), 3)
+            end(cluster, holder)
+        cluster.wait_log(1, "the prefault budget is spent")
+        expect_equal("lines", cluster.log_text(1).count("the prefault budget is spent"), 1)
+    for idle, budget_mib in ("block", 17), ("yield", 0):
+        with one_node(args, idle, budget_mib) as cluster:
+            hold(cluster, 2)
+            expect_equal(f"resident clients with {idle}", resident_clients(cluster), 0)
+    return "3 of 8 clients within 17 MiB; none on a node that sleeps, or without a budget"
+
+
+def killed_clients(args):
+    """Several processes attach without a pause, so that a kill meets some in the node's queue."""
+    attach = ("import ctypes\ncpg, handle = ctypes.CDLL('libcpg.so.4'), ctypes.c_uint64()\n"
+              "while cpg.cpg_initialize(ctypes.byref(handle), None) == 1:\n"
+              "    print(flush=True)\n    cpg.cpg_finalize(handle)\n")
+    with one_node(args, "yield", 40) as cluster:
+        env = cluster.nodes[1].kind.load_env()
+        for _ in range(5):
+            clients = [cluster.popen(1, [sys.executable, "-c", attach], env, stdout=subprocess.PIPE)
+                       for _ in range(6)]
+            for client in clients:
+                expect(client.stdout.readline(), "a client cannot attach beside the others")
+            for client in clients:
+                client.send_signal(signal.SIGKILL)
+        end(cluster, hold(cluster, 1))
+        hold(cluster, 9)
+        expect_equal("resident clients", resident_clients(cluster), 8)
+    return "the whole budget has come back after 30 kills"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    forms = {"udpu": {}, "udp": {"transport": "udp"}, "hugepages": {"hugepages": "yes"},
+             "a key": {"transport": KEY},
+             "DPDK with a key": {"kind": netns.CoronetDpdk, "transport": KEY},
+             "AF_XDP": {"kind": netns.CoronetXdp}}
+    parts = {f"{'embedded' if embedded else 'daemon'}, {name}":
+             partial(no_faults, embedded=embedded, **form)
+             for name, form in forms.items() for embedded in (False, True)}
+    parts |= {"budget": budget, "killed clients": killed_clients}
+    vsrun.parts(args, parts.items())
+
+
+if __name__ == "__main__":
+    main()

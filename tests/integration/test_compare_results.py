@@ -26,8 +26,8 @@ import results  # noqa: E402
 import tables  # noqa: E402
 import testbed  # noqa: E402
 from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
-from section import BASELINE, CORONET, COROSYNC, NO_FAULT, P50, P99, Void  # noqa: E402
-from sections import SECTIONS  # noqa: E402
+from section import BASELINE, CORONET, COROSYNC, NO_FAULT, P50, P99, Run, Void  # noqa: E402
+from sections import SECTIONS, arrivals  # noqa: E402
 
 
 def made_up_result():
@@ -77,6 +77,8 @@ class CommandLine(unittest.TestCase):
         for words, said in ((["--sections", "speed"], "'speed' is none of default"),
                             (["--sections", "cmap", "--only", "aeron"], "'aeron' is none of"),
                             (["--aeron", "/nowhere"], "is no folder"),
+                            (["--rates", "0/0"], "one host must send"),
+                            (["--rates", "5000"], "is not like 200/0"),
                             (["--continue"], "needs --json")):
             status, started, errors = self.run_with(*words)
             self.assertEqual((status, started), (2, []))
@@ -264,6 +266,17 @@ class Publishing(unittest.TestCase):
         self.assertIn("| 20 µs | libraft: 12 µs | 1.6× **slower** |", self.text("README.md"))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))
         self.assertRegex(charts.peers_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
+
+    def test_arrivals_fill_their_table_with_multiples_within_each_turn(self):
+        found = made_up_result()
+        run = Run(mock.Mock(), found["arrivals"])
+        for aeron, ours in (10, 5), (40, 30), (20, 40):
+            arrivals.record(run, arrivals.ROWS[0], {"aeron": {P50: aeron, P99: 100},
+                                                    "xdp": {P50: ours, P99: 100},
+                                                    "baseline-xdp": {P50: 1, P99: 1}})
+        self.store_and_publish(found)
+        self.assertIn("| 10,000 / 0, p50 / p99 [× Aeron's] |  | 0.75† / 1 |\n",
+                      self.text(publish.PAGE))
 
     def test_one_commit_needs_no_table(self):
         found = {name: Sheet(machine="X", commit="0123abcd") for name in ("cmap", "load")}

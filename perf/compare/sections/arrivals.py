@@ -21,6 +21,7 @@ ROWS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals
         Arrivals((20000, 20000)), Arrivals((5000, 5000), loss=1))
 SAMPLE_S = 1.0
 LATE, LATER = "later than 1 ms [%]", "more than without loss [%]"
+LOST = "datagrams lost [%]"
 MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]"}
 AERON = "aeron"
 NODES = {"sockets": "sockets", "xdp": "AF_XDP", "memif": "memif"}
@@ -71,18 +72,22 @@ def record(run: Run, row: Arrivals, turn: dict[str, Figures]) -> None:
 
 
 @contextmanager
-def losing(percent: float) -> Iterator[None]:
-    """The bridge drops datagrams. A filter in the hosts would miss those of AF_XDP."""
+def losing(percent: float) -> Iterator[Figures]:
+    """The bridge drops datagrams. A filter in the hosts would miss those of AF_XDP. Afterwards
+    the figures have the share that it has dropped."""
     def nft(*words: str) -> str:
         return subprocess.run(["nft", *words], stdout=subprocess.PIPE, text=True, check=True).stdout
 
     nft("add table bridge loss; add chain bridge loss forward { type filter hook forward "
         "priority 0; }; add rule bridge loss forward meta l4proto udp counter "
-        f"numgen random mod 1000000 < {round(percent * 10000)} drop")
+        f"numgen random mod 1000000 < {round(percent * 10000)} counter drop")
+    figures: Figures = {}
     try:
-        yield
-        if not re.search(r"counter packets [1-9]", nft("list table bridge loss")):
+        yield figures
+        seen, lost = map(int, re.findall(r"packets (\d+)", nft("list table bridge loss")))
+        if not seen:
             raise Void("no datagram has passed the bridge's filter")
+        figures[LOST] = 100 * lost / seen
     finally:
         nft("delete table bridge loss")
 
@@ -111,9 +116,9 @@ def with_loss(run: Run, aeron: AeronBuild | None, row: Arrivals) -> None:
             for system, contender in every.items():
                 with run.attempt([title(row)], system):
                     calm, = measure(run, contender, [row], turn)
-                    with losing(row.loss):
+                    with losing(row.loss) as lost:
                         lossy, = measure(run, contender, [row], turn)
-                    found[system] = {**lossy, LATER: lossy[LATE] - calm[LATE]}
+                    found[system] = {**lossy, LATER: lossy[LATE] - calm[LATE], **lost}
             record(run, row, found)
 
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The generators: flood (throughput, integrity), one in flight (latency, pingpong), paced (rate).
- * Called by the session's loop; never wait and never dispatch.
+ * The generators: flood (throughput, integrity), one in flight (latency, pingpong), paced (rate,
+ * arrivals). Called by the session's loop; never wait and never dispatch.
  */
 #include "apps/bench/load_modes.h"
 
@@ -45,6 +45,7 @@ enum cn_load_next cn_load_modes_pump(struct cn_load_generator *g, struct cn_load
 		next = one_in_flight(g, s);
 		break;
 	case CN_LOAD_RATE:
+	case CN_LOAD_ARRIVALS:
 		next = paced(g, s);
 		break;
 	case CN_LOAD_RECEIVE:
@@ -73,6 +74,19 @@ void cn_load_modes_delivered(struct cn_load_generator *g, uint64_t seq, cn_ns no
 	}
 	if (seq >= g->opt->warmup) {
 		cn_histogram_record(&g->latency, now > from ? now - from : 0);
+	}
+}
+
+void cn_load_modes_arrived(struct cn_load_generator *g, const struct cn_load_header *h, cn_ns wall)
+{
+	cn_ns took = wall > h->stamp ? wall - h->stamp : 0;
+
+	if (wall < h->stamp) {
+		g->early_ns = CN_MAX(g->early_ns, h->stamp - wall);
+	}
+	if (h->kind == CN_LOAD_DATA) {
+		cn_histogram_record(&g->latency, took);
+		g->n_late += took > CN_LOAD_LATE;
 	}
 }
 
@@ -131,12 +145,29 @@ static enum cn_load_next one_in_flight(struct cn_load_generator *g, struct cn_lo
 	return CN_LOAD_NEXT_WAIT;
 }
 
+/* When the next message is due. Each member draws its own times, also with the same --seed. */
+static cn_ns next_due(struct cn_load_generator *g, const struct cn_load_session *s)
+{
+	if (g->opt->mode != CN_LOAD_ARRIVALS) {
+		return intended(g, g->n_next);
+	}
+	if (g->times.rate == 0) {
+		g->times = (struct cn_poisson){
+			.random = g->opt->seed * CN_LOAD_MEMBERS_MAX + s->own_idx,
+			.rate = g->opt->rate};
+	}
+	if (g->arrival_at == 0) {
+		g->arrival_at = g->began_at + cn_poisson_next(&g->times);
+	}
+	return g->arrival_at;
+}
+
 static enum cn_load_next paced(struct cn_load_generator *g, struct cn_load_session *s)
 {
 	cn_ns now = cn_load_session_now();
 
 	for (uint32_t i = 0, n_bytes = 0; i < BURST && n_bytes < BURST_BYTES; i++) {
-		cn_ns due = intended(g, g->n_next);
+		cn_ns due = next_due(g, s);
 		if (is_over(g, due)) {
 			return CN_LOAD_NEXT_DONE;
 		}
@@ -170,6 +201,7 @@ static enum cn_load_sent send_next(struct cn_load_generator *g, struct cn_load_s
 		g->n_next++;
 		g->len_sent = g->len_next;
 		g->len_next = 0;
+		g->arrival_at = 0;
 	}
 	return sent;
 }

@@ -8,6 +8,7 @@
 
 #include "apps/bench/histogram.h"
 #include "apps/bench/load_options.h"
+#include "apps/bench/poisson.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
@@ -15,6 +16,9 @@
 #include <stdint.h>
 
 struct cn_load_session;
+
+/** A message that takes longer than this one way is counted as late. */
+#define CN_LOAD_LATE CN_MS(1)
 
 /** What a generator wants next. */
 enum cn_load_next {
@@ -37,6 +41,12 @@ struct cn_load_generator {
 	bool in_flight;              /**< a message waits for its delivery or answer */
 	bool is_done;                /**< CN_LOAD_NEXT_DONE was returned */
 	struct cn_histogram latency; /**< without the warm-up */
+
+	/* Of the mode arrivals. */
+	struct cn_poisson times;
+	cn_ns arrival_at; /**< when the next message is due; 0: none is drawn yet */
+	uint64_t n_late;  /**< of the others' messages, those that took over CN_LOAD_LATE */
+	cn_ns early_ns;   /**< the most by which a message has arrived before its stamp */
 };
 
 /**
@@ -69,6 +79,17 @@ CN_MUST_CHECK enum cn_load_next cn_load_modes_pump(
  * @role any
  */
 void cn_load_modes_delivered(struct cn_load_generator *g, uint64_t seq, cn_ns now);
+
+/**
+ * Notes another process's message that has a stamp. One that arrives before its stamp proves that
+ * this host's clock is behind the sender's.
+ *
+ * @param g    generator, started or not
+ * @param h    the message's header; only DATA is timed
+ * @param wall when it was delivered, on CLOCK_REALTIME [ns]
+ * @role any
+ */
+void cn_load_modes_arrived(struct cn_load_generator *g, const struct cn_load_header *h, cn_ns wall);
 
 /**
  * Says whether the mode needs to know of deliveries of this kind, so that others need not read the

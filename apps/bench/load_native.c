@@ -72,7 +72,8 @@ static cs_error_t call_join(void)
 static int begin(struct cn_load_session *s)
 {
 	/* coronet_wait() counts in milliseconds, which is too coarse for a schedule. */
-	bool has_schedule = s->opt->mode == CN_LOAD_RATE || s->opt->pause_ns != 0;
+	bool has_schedule = s->opt->mode == CN_LOAD_RATE || s->opt->mode == CN_LOAD_ARRIVALS ||
+			    s->opt->pause_ns != 0;
 	struct coronet_member self;
 
 	if (!cn_load_session_ok(s, "coronet_self", lib.self(native.group, &self))) {

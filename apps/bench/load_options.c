@@ -20,9 +20,13 @@
 #define DEFAULT_COUNT_TIMED 10000u
 #define DEFAULT_SECONDS     5u
 #define DEFAULT_WARMUP      100u
-#define RATE_MAX            1e8
-#define SECONDS_MAX         86400.0
-#define COUNT_MAX           1000000000000.0
+/** One random interval in 500 million is longer than so many mean ones. */
+#define INTERVALS_MAX 20.0
+#define RATE_MAX      1e8
+#define SECONDS_MAX   86400.0
+#define COUNT_MAX     1000000000000.0
+
+#define TIMED_MODES "latency, pingpong, rate and arrivals"
 
 #ifndef CN_VERSION
 #define CN_VERSION "unknown"
@@ -39,6 +43,7 @@ static const struct {
 	[CN_LOAD_INTEGRITY] = {"integrity", CN_LOAD_SENDER},
 	[CN_LOAD_RECEIVE] = {"receive", CN_LOAD_RECEIVER},
 	[CN_LOAD_ECHO_MODE] = {"echo", CN_LOAD_ECHO},
+	[CN_LOAD_ARRIVALS] = {"arrivals", CN_LOAD_SENDER},
 };
 
 static const char *const apis[CN_LOAD_API_N] = {[CN_LOAD_API_CPG] = "cpg",
@@ -64,6 +69,9 @@ static const char help_text[] =
 	"  integrity    as throughput, but every byte of each payload is checked by everyone\n"
 	"  receive      only receive\n"
 	"  echo         receive, and answer the pingpong process\n"
+	"  arrivals     send at random times, --rate a second on average. The other processes in\n"
+	"               mode arrivals or receive time each message from the moment it was due,\n"
+	"               so the hosts' clocks must agree, as with PTP\n"
 	"  suite        measure a whole cluster over ssh; see coronet-bench suite --help\n"
 	"\n"
 	"What is sent:\n"
@@ -71,17 +79,17 @@ static const char help_text[] =
 	"                       1048576. MIN-MAX: lengths drawn evenly between the two (64)\n"
 	"  -n, --count=N        send N messages (latency, pingpong, integrity: 10000)\n"
 	"  -d, --duration=SEC   send for this long; with --count, whichever ends first\n"
-	"                       (throughput, rate: 5)\n"
+	"                       (throughput, rate, arrivals: 5)\n"
 	"  -r, --rate=N         messages per second, each timed from when it is due; required in\n"
-	"                       mode rate, optional in latency and pingpong\n"
+	"                       rate and arrivals, optional in latency and pingpong\n"
 	"      --pause=SEC      wait this long after each delivery or answer; latency, pingpong\n"
-	"  -w, --warmup=N       the first N messages are not timed; latency, pingpong, rate\n"
-	"                       (100, but at most a tenth of all)\n"
+	"  -w, --warmup=N       the first N messages are not timed; latency, pingpong, rate,\n"
+	"                       arrivals (100, but at most a tenth of all)\n"
 	"      --safe           ask for safe delivery (CPG_TYPE_SAFE) instead of agreed\n"
 	"      --zero-copy      send from a buffer of cpg_zcb_alloc(); up to 1000000 bytes\n"
 	"      --verify=WHAT    what the check in each message covers: edges (the first and the\n"
 	"                       last 64 bytes of the payload) or full (edges; integrity: full)\n"
-	"      --seed=N         seed of payloads and lengths (1)\n"
+	"      --seed=N         seed of payloads, lengths and random times (1)\n"
 	"\n"
 	"The run:\n"
 	"  -m, --members=N      processes in the run, this one included, 1 to 128 (1)\n"
@@ -97,12 +105,13 @@ static const char help_text[] =
 	"      --timeout=SEC    give up after this long without any message (30)\n"
 	"  -j, --json           print the report as one JSON object\n"
 	"      --histogram=FILE write the latencies [us] as HdrHistogram's percentile\n"
-	"                       distribution; latency, pingpong, rate\n"
+	"                       distribution; latency, pingpong, rate, arrivals, receive\n"
 	"  -h, --help           print this text\n"
 	"  -V, --version        print the version\n"
 	"\n"
-	"Exit status: 0 all went well; 1 the run failed, messages were lost or damaged, or the\n"
-	"processes saw different orders; 2 the command line is wrong.\n";
+	"Exit status: 0 all went well; 1 the run failed, messages were lost or damaged, the\n"
+	"processes saw different orders, or a message arrived before it was due; 2 the\n"
+	"command line is wrong.\n";
 
 enum {
 	OPT_SAFE = 256,
@@ -332,6 +341,26 @@ static uint64_t default_warmup(const struct cn_load_options *opt)
 	return (uint64_t)(n / 10);
 }
 
+static bool arrivals_check(struct parse *p)
+{
+	const struct cn_load_options *opt = p->opt;
+
+	if (opt->n_members < 2) {
+		return complain(
+			p, "mode arrivals needs a process that times it: --members=2 or more");
+	}
+	if (opt->size_min < CN_LOAD_STAMPED_LEN_MIN) {
+		return complain(p, "mode arrivals needs a --size of at least %u, for the time",
+			CN_LOAD_STAMPED_LEN_MIN);
+	}
+	if (opt->rate * (double)opt->timeout_ns < INTERVALS_MAX * 1e9) {
+		return complain(p,
+			"--timeout must be %.0f times the mean interval between messages",
+			INTERVALS_MAX);
+	}
+	return true;
+}
+
 /* What options leave open, and what only their combination shows to be wrong. */
 static bool defaults_and_limits(struct parse *p)
 {
@@ -342,22 +371,22 @@ static bool defaults_and_limits(struct parse *p)
 	}
 	const char *mode = cn_load_options_mode_name(opt->mode);
 	bool sends = opt->mode != CN_LOAD_RECEIVE && opt->mode != CN_LOAD_ECHO_MODE;
-	bool timed = opt->mode == CN_LOAD_LATENCY || opt->mode == CN_LOAD_PINGPONG ||
-		     opt->mode == CN_LOAD_RATE;
+	bool paced = opt->mode == CN_LOAD_RATE || opt->mode == CN_LOAD_ARRIVALS;
+	bool timed = opt->mode == CN_LOAD_LATENCY || opt->mode == CN_LOAD_PINGPONG || paced;
 
 	if (!sends && (opt->count != 0 || opt->duration_ns != 0)) {
 		return complain(p, "mode %s sends nothing: no --count, no --duration", mode);
 	}
-	if (opt->mode == CN_LOAD_RATE && opt->rate == 0) {
-		return complain(p, "mode rate needs --rate");
+	if (paced && opt->rate == 0) {
+		return complain(p, "mode %s needs --rate", mode);
 	}
 	if (opt->rate != 0 && opt->rate * (double)opt->timeout_ns < 1e9) {
 		return complain(p, "--timeout must be longer than the interval between messages");
 	}
 	if (!timed && opt->rate != 0) {
-		return complain(p, "--rate applies to latency, pingpong and rate, not to %s", mode);
+		return complain(p, "--rate applies to " TIMED_MODES ", not to %s", mode);
 	}
-	if (opt->pause_ns != 0 && (!timed || opt->mode == CN_LOAD_RATE)) {
+	if (opt->pause_ns != 0 && (!timed || paced)) {
 		return complain(p, "--pause applies to latency and pingpong, not to %s", mode);
 	}
 	if (opt->pause_ns != 0 && opt->rate != 0) {
@@ -367,12 +396,11 @@ static bool defaults_and_limits(struct parse *p)
 		return complain(p, "--timeout must be longer than --pause");
 	}
 	if (p->warmup_given && !timed) {
-		return complain(
-			p, "--warmup applies to latency, pingpong and rate, not to %s", mode);
+		return complain(p, "--warmup applies to " TIMED_MODES ", not to %s", mode);
 	}
-	if (opt->histogram != NULL && !timed) {
+	if (opt->histogram != NULL && !timed && opt->mode != CN_LOAD_RECEIVE) {
 		return complain(
-			p, "--histogram applies to latency, pingpong and rate, not to %s", mode);
+			p, "--histogram applies to receive, " TIMED_MODES ", not to %s", mode);
 	}
 	if ((opt->mode == CN_LOAD_PINGPONG || opt->mode == CN_LOAD_ECHO_MODE) &&
 		opt->n_members < 2) {
@@ -384,14 +412,14 @@ static bool defaults_and_limits(struct parse *p)
 	if (opt->zero_copy && opt->size_max > 1000000) {
 		return complain(p, "--zero-copy sends at most 1000000 bytes");
 	}
-	if (!api_check(p)) {
+	if (!api_check(p) || (opt->mode == CN_LOAD_ARRIVALS && !arrivals_check(p))) {
 		return false;
 	}
 	if (!p->verify_given) {
 		opt->verify_full = opt->mode == CN_LOAD_INTEGRITY;
 	}
 	if (sends && opt->count == 0 && opt->duration_ns == 0) {
-		if (opt->mode == CN_LOAD_THROUGHPUT || opt->mode == CN_LOAD_RATE) {
+		if (opt->mode == CN_LOAD_THROUGHPUT || paced) {
 			opt->duration_ns = CN_SEC(DEFAULT_SECONDS);
 		} else {
 			opt->count = DEFAULT_COUNT_TIMED;

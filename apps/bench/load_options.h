@@ -29,6 +29,7 @@ enum cn_load_mode {
 	CN_LOAD_INTEGRITY,
 	CN_LOAD_RECEIVE,
 	CN_LOAD_ECHO_MODE,
+	CN_LOAD_ARRIVALS,
 	CN_LOAD_MODE_N
 };
 
@@ -45,9 +46,9 @@ struct cn_load_options {
 	uint32_t size_max;  /**< drawn evenly from size_min..size_max */
 	uint64_t count;     /**< messages to send; 0: until duration_ns is over */
 	cn_ns duration_ns;  /**< how long to send; 0: until count is reached */
-	double rate;        /**< messages a second (mode rate) */
+	double rate;        /**< messages a second (rate, arrivals) */
 	cn_ns pause_ns;     /**< from a delivery to the next send (latency, pingpong) */
-	uint64_t warmup;    /**< first messages that are not timed (latency, pingpong, rate) */
+	uint64_t warmup;    /**< first messages that are not timed */
 	bool safe;          /**< CPG_TYPE_SAFE instead of CPG_TYPE_AGREED */
 	bool zero_copy;     /**< send from a buffer of cpg_zcb_alloc() */
 	bool verify_full;   /**< the check covers whole payloads */

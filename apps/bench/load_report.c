@@ -21,9 +21,22 @@ static bool order_equal(const struct cn_load_session *s);
 static void print_text(const struct cn_load_session *s, FILE *out);
 static void print_json(const struct cn_load_session *s, FILE *out);
 
+/* Only such a process depends on the others' clocks. */
+static bool is_one_way(const struct cn_load_session *s)
+{
+	return s->opt->mode == CN_LOAD_ARRIVALS ||
+	       (s->opt->mode == CN_LOAD_RECEIVE && s->generator->latency.count != 0);
+}
+
+static bool clocks_differ(const struct cn_load_session *s)
+{
+	return is_one_way(s) && s->generator->early_ns != 0;
+}
+
 bool cn_load_report_good(const struct cn_load_session *s)
 {
-	bool is_right = order_equal(s) && s->n_foreign == 0 && s->n_own == s->n_sent;
+	bool is_right =
+		order_equal(s) && s->n_foreign == 0 && s->n_own == s->n_sent && !clocks_differ(s);
 
 	for (uint32_t i = 0; i < s->n_members; i++) {
 		is_right = is_right && s->members[i].result.n_errors == 0;
@@ -68,7 +81,7 @@ static void print_latency_text(const struct cn_load_session *s, FILE *out)
 	const struct cn_histogram *h = &s->generator->latency;
 
 	if (h->count == 0) {
-		if (s->opt->warmup != 0) {
+		if (s->opt->warmup != 0 && !is_one_way(s)) {
 			fprintf(out, "latency:      none, all messages were warm-up\n");
 		}
 		return;
@@ -80,6 +93,11 @@ static void print_latency_text(const struct cn_load_session *s, FILE *out)
 			(double)cn_histogram_percentile(h, cn_histogram_reported[i].ppm) / 1e3);
 	}
 	fprintf(out, "  max %.1f  (%" PRIu64 " timed)\n", (double)h->max / 1e3, h->count);
+	if (is_one_way(s)) {
+		fprintf(out, "over 1 ms:    %" PRIu64 " of the others' messages, %.2f %%\n",
+			s->generator->n_late,
+			100.0 * (double)s->generator->n_late / (double)h->count);
+	}
 }
 
 static void print_text(const struct cn_load_session *s, FILE *out)
@@ -117,6 +135,12 @@ static void print_text(const struct cn_load_session *s, FILE *out)
 	if (s->n_foreign != 0) {
 		fprintf(out, "foreign:      %" PRIu64 " messages from outside this run\n",
 			s->n_foreign);
+	}
+	if (clocks_differ(s)) {
+		fprintf(out,
+			"clocks:       this host's is at least %.1f us behind another's; "
+			"synchronise them with PTP\n",
+			(double)s->generator->early_ns / 1e3);
 	}
 	fprintf(out, "verdict:      %s\n",
 		cn_load_report_good(s) ? "good, one order"
@@ -186,6 +210,12 @@ static void print_json(const struct cn_load_session *s, FILE *out)
 		per_second(s->tally.n_messages, total_ns), per_second(s->tally.n_bytes, total_ns),
 		s->tally.n_gaps, s->tally.n_damaged, s->n_foreign);
 	print_latency_json(&s->generator->latency, out);
+	if (is_one_way(s)) {
+		fprintf(out,
+			"  \"one_way\": {\"over_1_ms\": %" PRIu64 ", \"clock_behind_ns\": %" PRIu64
+			"},\n",
+			s->generator->n_late, s->generator->early_ns);
+	}
 	print_members_json(s, out);
 	fprintf(out, "  \"digest\": \"%016" PRIx64 "\", \"order_equal\": %s, \"good\": %s\n}\n",
 		s->digest, order_equal(s) ? "true" : "false",

@@ -93,6 +93,11 @@ enum cn_load_sent cn_load_session_send(
 	struct cn_load_header h = {.kind = kind, .full = s->opt->verify_full, .seq = seq};
 
 	cn_assert(s->phase == CN_LOAD_RUN && len <= s->len_max);
+	if (s->opt->mode == CN_LOAD_ARRIVALS && seq >= s->opt->warmup) {
+		/* In this order, a pause between the two readings cannot make a message early. */
+		h.stamp = cn_clock_read(CLOCK_REALTIME);
+		h.stamp -= cn_load_session_now() - s->generator->arrival_at;
+	}
 	enum cn_load_sent sent = sent_of(s, s->api->send_load(s, &h, len));
 	if (sent == CN_LOAD_SENT) {
 		s->n_bytes_sent += len;
@@ -207,6 +212,11 @@ static void control_pump(struct cn_load_session *s)
 			}
 			len = cn_load_wire_control_put((enum cn_load_kind)kind, value, msg);
 		}
+		if (kind == CN_LOAD_READY) {
+			/* A receiver whose clock is ahead cannot notice that, but its sender can.
+			 */
+			len = cn_load_wire_control_stamp(cn_clock_read(CLOCK_REALTIME), msg);
+		}
 		if (sent_of(s, s->api->send(msg, len)) != CN_LOAD_SENT) {
 			return;
 		}
@@ -266,6 +276,10 @@ void cn_load_session_message(
 	if (m == NULL || cn_load_wire_header_get(msg, len, &h) != 0) {
 		s->n_foreign++;
 		return;
+	}
+	if (h.stamp != 0 && m != &s->members[s->own_idx] &&
+		(s->opt->mode == CN_LOAD_ARRIVALS || s->opt->mode == CN_LOAD_RECEIVE)) {
+		cn_load_modes_arrived(s->generator, &h, cn_clock_read(CLOCK_REALTIME));
 	}
 	if (h.kind == CN_LOAD_DATA || h.kind == CN_LOAD_PONG) {
 		on_load(s, m, &h, msg, len);
@@ -426,6 +440,9 @@ void cn_load_session_change(struct cn_load_session *s, const struct cn_load_chan
 	for (uint32_t i = 0; i < s->n_members; i++) {
 		s->members[i] = (struct cn_load_member){
 			.from = {.nodeid = c->members[i].nodeid, .pid = c->members[i].pid}};
+		if (c->members[i].nodeid == s->nodeid && c->members[i].pid == s->pid) {
+			s->own_idx = i;
+		}
 	}
 	if (s->n_members == s->opt->n_members) {
 		s->to_send |= 1u << CN_LOAD_READY;

@@ -78,6 +78,7 @@ struct cn_load_session {
 	uint32_t pid;
 	struct cn_load_member members[CN_LOAD_MEMBERS_MAX];
 	uint32_t n_members;
+	uint32_t own_idx;   /**< of this process among the members */
 	uint32_t last_from; /**< index of the member that sent the latest message */
 	uint32_t to_send;   /**< control messages due, as bits 1 << enum cn_load_kind */
 

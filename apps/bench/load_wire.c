@@ -13,9 +13,13 @@
 
 #define MAGIC      0xc0b7u
 #define FLAG_FULL  0x01u
+#define FLAG_STAMP 0x02u
 #define EDGE_BYTES 64u
 #define PRIME_A    UINT64_C(0x9fb21c651e98df25)
 #define PRIME_B    UINT64_C(0xd6e8feb86659fd93)
+
+/** The stamp follows a control message's number. */
+#define STAMP_AT (CN_LOAD_HEADER_LEN + 8)
 
 static uint64_t mix(uint64_t h, uint64_t word);
 static uint64_t hash_bytes(uint64_t seed, const uint8_t *p, size_t len);
@@ -42,7 +46,7 @@ void cn_load_wire_header_put(const struct cn_load_header *h, void *ret_msg)
 	cn_assert(h->kind >= CN_LOAD_READY && h->kind < CN_LOAD_KIND_N);
 	memcpy(p, &magic, sizeof magic);
 	p[2] = (uint8_t)h->kind;
-	p[3] = h->full ? FLAG_FULL : 0;
+	p[3] = (uint8_t)((h->full ? FLAG_FULL : 0) | (h->stamp != 0 ? FLAG_STAMP : 0));
 	memcpy(p + 4, &check, sizeof check);
 	put_u64(p + 8, h->seq);
 }
@@ -61,11 +65,16 @@ int cn_load_wire_header_get(const void *msg, size_t len, struct cn_load_header *
 	if (le16toh(magic) != MAGIC || p[2] < CN_LOAD_READY || p[2] >= CN_LOAD_KIND_N) {
 		return -EBADMSG;
 	}
+	bool has_stamp = (p[3] & FLAG_STAMP) != 0;
+	if (has_stamp && len < CN_LOAD_STAMPED_LEN_MIN) {
+		return -EBADMSG;
+	}
 	*ret = (struct cn_load_header){
 		.kind = (enum cn_load_kind)p[2],
 		.full = (p[3] & FLAG_FULL) != 0,
 		.check = le32toh(check),
 		.seq = get_u64(p + 8),
+		.stamp = has_stamp ? get_u64(p + STAMP_AT) : 0,
 	};
 	return 0;
 }
@@ -78,6 +87,15 @@ size_t cn_load_wire_control_put(enum cn_load_kind kind, uint64_t value, void *re
 	cn_load_wire_header_put(&h, p);
 	put_u64(p + CN_LOAD_HEADER_LEN, value);
 	return CN_LOAD_HEADER_LEN + 8;
+}
+
+size_t cn_load_wire_control_stamp(uint64_t stamp, void *msg)
+{
+	uint8_t *p = msg;
+
+	p[3] |= FLAG_STAMP;
+	put_u64(p + STAMP_AT, stamp);
+	return CN_LOAD_STAMPED_LEN_MIN;
 }
 
 int cn_load_wire_control_get(const void *msg, size_t len, uint64_t *ret_value)
@@ -149,6 +167,10 @@ void cn_load_wire_payload_put(
 	}
 	if (payload_len >= 8) {
 		put_u64(msg + len - 8, h->seq);
+	}
+	if (h->stamp != 0) {
+		cn_assert(len >= CN_LOAD_STAMPED_LEN_MIN);
+		put_u64(msg + STAMP_AT, h->stamp);
 	}
 	out.check = cn_load_wire_check(msg, len, h->seq, h->full);
 	cn_load_wire_header_put(&out, msg);

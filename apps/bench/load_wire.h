@@ -17,6 +17,9 @@
 /** Bytes of the header, and so of the smallest message. */
 #define CN_LOAD_HEADER_LEN 16u
 
+/** Bytes of the shortest message that has room for the time at which it was due. */
+#define CN_LOAD_STAMPED_LEN_MIN 32u
+
 /** Bytes of the longest control message. */
 #define CN_LOAD_CONTROL_MAX 64u
 
@@ -49,6 +52,9 @@ struct cn_load_header {
 	bool full;      /**< check covers each byte of the payload, not only its edges */
 	uint32_t check; /**< of the payload; see cn_load_wire_check() */
 	uint64_t seq;   /**< of its sender and kind, from 0 */
+	/** When it was due, on its sender's CLOCK_REALTIME [ns]; 0: it does not say. A message with
+	 * a stamp has at least CN_LOAD_STAMPED_LEN_MIN bytes. */
+	uint64_t stamp;
 };
 
 /** What one member received, as all members learn it. */
@@ -89,6 +95,16 @@ CN_MUST_CHECK int cn_load_wire_header_get(const void *msg, size_t len, struct cn
  * @role any
  */
 size_t cn_load_wire_control_put(enum cn_load_kind kind, uint64_t value, void *ret_msg);
+
+/**
+ * Gives a message of cn_load_wire_control_put() a stamp.
+ *
+ * @param stamp see struct cn_load_header
+ * @param msg   [CN_LOAD_CONTROL_MAX bytes]
+ * @return its new length [bytes]
+ * @role any
+ */
+size_t cn_load_wire_control_stamp(uint64_t stamp, void *msg);
 
 /**
  * Reads the number of a control message.

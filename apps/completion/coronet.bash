@@ -128,7 +128,7 @@ _coronet_bench() {
 			--pause --rate --safe --seed --size --spin --timeout --verify --version \
 			--warmup --zero-copy
 	else
-		_coronet_words echo integrity latency pingpong rate receive suite throughput
+		_coronet_words arrivals echo integrity latency pingpong rate receive suite throughput
 	fi
 }
 

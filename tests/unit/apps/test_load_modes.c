@@ -17,6 +17,7 @@
 
 static struct cn_load_generator gen;
 static struct cn_load_options opt;
+static struct cn_load_session session;
 static cn_ns clock_ns;
 static uint64_t n_sent;
 static uint64_t room;         /* messages that the daemon takes before it is busy */
@@ -30,7 +31,7 @@ cn_ns cn_load_session_now(void)
 enum cn_load_sent cn_load_session_send(
 	struct cn_load_session *s, enum cn_load_kind kind, uint64_t seq, uint32_t len)
 {
-	assert_null(s);
+	assert_true(s == NULL || s == &session);
 	assert_int_equal(kind, CN_LOAD_DATA);
 	assert_int_equal(seq, n_sent);
 	assert_true(len >= opt.size_min && len <= opt.size_max);
@@ -230,6 +231,66 @@ static void pump__receiver__waits(void **state)
 	assert_int_equal(n_sent, 0);
 }
 
+#define N_ARRIVALS 1000u
+
+/* Each message first meets a busy daemon, which must not draw it another time. */
+static void arrivals_of(uint32_t member, cn_ns ret_due[N_ARRIVALS])
+{
+	begin(CN_LOAD_ARRIVALS);
+	opt.rate = 1000;
+	session.own_idx = member;
+	cn_load_modes_start(&gen, &opt, clock_ns);
+	for (uint32_t i = 0; i < N_ARRIVALS; i++) {
+		assert_int_equal(cn_load_modes_pump(&gen, &session), CN_LOAD_NEXT_WAIT);
+		assert_int_equal(n_sent, i);
+		ret_due[i] = clock_ns = gen.due_at;
+		room = 0;
+		assert_int_equal(cn_load_modes_pump(&gen, &session), CN_LOAD_NEXT_BUSY);
+		assert_int_equal(gen.arrival_at, ret_due[i]);
+		room = 1;
+	}
+}
+
+static void pump__arrivals__exponential_intervals_by_seed_and_member(void **state)
+{
+	static cn_ns due[N_ARRIVALS], again[N_ARRIVALS];
+	uint32_t n_short = 0;
+	uint32_t n_long = 0;
+
+	(void)state;
+	arrivals_of(0, due);
+	for (uint32_t i = 1; i < N_ARRIVALS; i++) {
+		n_short += due[i] - due[i - 1] < CN_US(100);
+		n_long += due[i] - due[i - 1] > CN_MS(2);
+	}
+	/* Within three standard deviations of 1 s, of 9.5 % and of 13.5 %. */
+	assert_in_range(due[N_ARRIVALS - 1], CN_MS(905), CN_MS(1095));
+	assert_in_range(n_short, 67, 123);
+	assert_in_range(n_long, 103, 167);
+	arrivals_of(0, again);
+	assert_memory_equal(due, again, sizeof due);
+	arrivals_of(1, again);
+	assert_int_not_equal(due[0], again[0]);
+}
+
+static void arrived__by_stamp__timed_late_or_early(void **state)
+{
+	struct cn_load_header h = {.kind = CN_LOAD_DATA, .stamp = CN_SEC(9)};
+
+	(void)state;
+	begin(CN_LOAD_ARRIVALS);
+	cn_load_modes_arrived(&gen, &h, h.stamp + CN_LOAD_LATE);
+	cn_load_modes_arrived(&gen, &h, h.stamp + CN_LOAD_LATE + 1);
+	assert_int_equal(gen.latency.min, CN_LOAD_LATE);
+	assert_int_equal(gen.n_late, 1);
+	assert_int_equal(gen.early_ns, 0);
+	h.kind = CN_LOAD_READY;
+	cn_load_modes_arrived(&gen, &h, h.stamp - 70);
+	cn_load_modes_arrived(&gen, &h, h.stamp - 5);
+	assert_int_equal(gen.early_ns, 70);
+	assert_int_equal(gen.latency.count, 2);
+}
+
 static void timed__each_mode__only_where_recorded(void **state)
 {
 	(void)state;
@@ -254,6 +315,8 @@ int main(void)
 		cmocka_unit_test(pump__rate_with_stall__times_from_intended_send),
 		cmocka_unit_test(pump__rate_by_time__as_many_as_fit),
 		cmocka_unit_test(pump__receiver__waits),
+		cmocka_unit_test(pump__arrivals__exponential_intervals_by_seed_and_member),
+		cmocka_unit_test(arrived__by_stamp__timed_late_or_early),
 		cmocka_unit_test(timed__each_mode__only_where_recorded),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

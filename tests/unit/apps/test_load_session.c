@@ -6,6 +6,7 @@
 #include "apps/bench/load_modes.h"
 #include "apps/bench/load_report.h"
 #include "apps/bench/load_session.h"
+#include "rings/base/clock.h"
 
 #include <corosync/cpg.h>
 
@@ -51,6 +52,7 @@ static struct {
 	bool peer_lies; /* its RESULT has another digest */
 	bool peer_dies; /* it is lost when the load begins */
 	enum cn_load_role peer_role;
+	cn_ns peer_ahead; /* its clock; 0: its READY has no stamp */
 	int fd;
 	void *zcb; /* the last buffer of cpg_zcb_alloc() */
 	uint64_t n_zcb_mcast;
@@ -82,6 +84,10 @@ static void peer_answer(const struct cn_load_header *h)
 	if (h->kind == CN_LOAD_READY) {
 		struct item *it = put(PEER_NODEID, PEER_PID);
 		it->len = cn_load_wire_control_put(CN_LOAD_READY, cpg.peer_role, it->msg);
+		if (cpg.peer_ahead != 0) {
+			it->len = cn_load_wire_control_stamp(
+				cn_clock_read(CLOCK_REALTIME) + cpg.peer_ahead, it->msg);
+		}
 	} else if (h->kind == CN_LOAD_GO && cpg.peer_dies) {
 		put_change(1, true);
 	} else if (h->kind == CN_LOAD_RESULT) {
@@ -461,6 +467,31 @@ static void report__both_forms__carry_the_figures(void **state)
 	assert_int_equal(text[0], '{');
 }
 
+static void run__peer_clock_ahead__arrivals_told_bad(void **state)
+{
+	(void)state;
+	with_peer(CN_LOAD_RECEIVER);
+	cpg.peer_ahead = CN_SEC(3600);
+	opt.mode = CN_LOAD_ARRIVALS;
+	opt.rate = 1e8;
+	opt.size_min = CN_LOAD_STAMPED_LEN_MIN;
+	assert_int_equal(run(), 0);
+	assert_int_equal(cn_tally_errors(&session.tally), 0);
+	assert_int_equal(gen.latency.count, 0); /* its own messages are not timed */
+	assert_false(cn_load_report_good(&session));
+	print();
+	assert_non_null(strstr(text, "behind another's; synchronise them with PTP"));
+}
+
+static void run__peer_clock_ahead__other_modes_good(void **state)
+{
+	(void)state;
+	with_peer(CN_LOAD_RECEIVER);
+	cpg.peer_ahead = CN_SEC(3600);
+	assert_int_equal(run(), 0);
+	assert_true(cn_load_report_good(&session));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -482,6 +513,8 @@ int main(void)
 		CASE(run__pingpong_without_echo__refused),
 		CASE(run__nobody_sends__refused),
 		CASE(run__more_members_than_told__refused),
+		CASE(run__peer_clock_ahead__arrivals_told_bad),
+		CASE(run__peer_clock_ahead__other_modes_good),
 		CASE(report__both_forms__carry_the_figures),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,8 +26,11 @@ SECONDS = 0.5
 START_SECONDS = 60
 RUNS = itertools.count(1)
 ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
+        "64 B at random times, p50 [us]",
         "messages of 64 B per second", "messages of 1 KB per second", "64 KiB, encrypted [MB/s]")
 LONG = 65536
+# Messages a second from each node, at random times.
+ARRIVALS = 1000
 
 
 def poll_cpu(node: Node) -> int:
@@ -97,9 +100,12 @@ def bench(pair: list[Node], *modes: str) -> list[Any]:
 def measure(pair: list[Node]) -> list[float]:
     """One value for each of ROWS but the last."""
     latency = bench(pair, f"pingpong --duration={SECONDS} --warmup=0", "echo")[0]["latency_ns"]
+    arrivals = f"arrivals --rate={ARRIVALS} --duration={SECONDS}"
+    one_way = statistics.mean(report["latency_ns"]["p50"]
+                              for report in bench(pair, arrivals, arrivals))
     rates = [bench(pair, f"throughput --size={size} --duration={SECONDS}", "receive")[1]
              ["received"]["msgs_per_s"] for size in (64, 1024)]
-    return [latency["p50"] / 1000, latency["p99"] / 1000, *rates]
+    return [latency["p50"] / 1000, latency["p99"] / 1000, one_way / 1000, *rates]
 
 
 def measure_encrypted(ring: Ring, pair: list[Node], label: str) -> float:
@@ -117,6 +123,7 @@ def compare(ring: Ring, rounds: int) -> None:
     labels, pair = ring.network.contenders, ring.nodes[:2]
     title(f"{' and '.join(labels)} beside kernel UDP")
     say("a cluster of two nodes: from a client on one to a client on the other")
+    say(f"at random times each sends {ARRIVALS:,} messages a second, which are timed one way")
     say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
     results: dict[str, list[list[float]]] = {label: [] for label in (KERNEL_UDP, *labels)}
     for label in [*results] * rounds:

@@ -11,5 +11,5 @@ RUN_SECONDS = 180
 
 def compares(text, label):
     """Whether the output has the table of this transport beside kernel UDP."""
-    return re.search(rf"{label} +kernel UDP +ratio\n(.*( +[1-9][\d,.]*){{2}} +[\d.]+\n){{4}}"
+    return re.search(rf"{label} +kernel UDP +ratio\n(.*( +[1-9][\d,.]*){{2}} +[\d.]+\n){{5}}"
                      r" *64 KiB, encrypted .*( +[\d,.]+){3}\n", text)

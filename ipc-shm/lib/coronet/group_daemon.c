@@ -145,11 +145,10 @@ static int fd_of(void *env)
 	return l->conn->fd;
 }
 
-static void prefault_map(const struct link *l, const struct cn_shm_map *m, bool writable)
+static void prefault_range(const struct link *l, const uint8_t *base, size_t size, bool writable)
 {
-	for (size_t at = 0; at < m->size; at += PREFAULT_CHUNK) {
-		if (!cn_prefault((uint8_t *)m->base + at,
-			    CN_MIN(m->size - at, (size_t)PREFAULT_CHUNK), writable)) {
+	for (size_t at = 0; at < size; at += PREFAULT_CHUNK) {
+		if (!cn_prefault(base + at, CN_MIN(size - at, (size_t)PREFAULT_CHUNK), writable)) {
 			return;
 		}
 		if (l->node != NULL) {
@@ -179,20 +178,25 @@ static void prefault(struct link *l)
 	const struct cn_conn *c = l->conn;
 
 	if (node_has_prefaulted(c)) {
-		prefault_map(l, &c->map[CN_ATTACH_SHARED], true);
-		prefault_map(l, &c->direct_map, true);
-		prefault_map(l, &c->page_map, false);
+		for (unsigned i = CN_ATTACH_SHARED; i <= CN_ATTACH_DELIVER; i++) {
+			prefault_range(l, c->map[i].base, c->map[i].size, true);
+		}
+		prefault_range(l, c->direct_map.base, c->direct_map.size, true);
+		prefault_range(l, c->page_map.base, c->page_map.size, false);
 		if (l->node != NULL) {
 			cn_prefault_stack();
 		}
-	} else if (__atomic_fetch_add(&n_prefaulted, 1, __ATOMIC_RELAXED) < PREFAULTED_MAX) {
-		l->prefaulted = true;
-	} else {
+		return;
+	}
+	l->prefaulted = __atomic_fetch_add(&n_prefaulted, 1, __ATOMIC_RELAXED) < PREFAULTED_MAX;
+	if (!l->prefaulted) {
 		(void)__atomic_fetch_sub(&n_prefaulted, 1, __ATOMIC_RELAXED);
 		return;
 	}
-	prefault_map(l, &c->map[CN_ATTACH_SUBMIT], true);
-	prefault_map(l, &c->map[CN_ATTACH_DELIVER], true);
+	for (unsigned i = CN_ATTACH_SUBMIT; i <= CN_ATTACH_DELIVER; i++) {
+		prefault_range(
+			l, c->map[i].base, c->map[i].size / 2, true); /* it is mapped twice */
+	}
 }
 
 static void uncount_prefaulted(const struct link *l)

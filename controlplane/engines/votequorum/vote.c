@@ -579,7 +579,7 @@ bool cn_vote_may_expect(const struct cn_vote *v, uint32_t expected)
 
 	s.expected = expected; /* as it is, whatever the barrier of downscale */
 	count_device(v, cn_vote_self(v), &s);
-	return expected >= s.total && makes_sense(quorum_for(v, &s, 0), s.total);
+	return expected >= s.total && (!v->quorate || quorum_for(v, &s, 0) <= s.total);
 }
 
 bool cn_vote_may_weigh(const struct cn_vote *v, uint32_t node, uint32_t votes)

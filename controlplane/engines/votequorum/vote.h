@@ -185,8 +185,8 @@ bool cn_vote_flags(struct cn_vote *v, uint32_t set, uint32_t clear);
 void cn_vote_master_wins(struct cn_vote *v, bool on);
 
 /**
- * Would this many expected votes make sense: not fewer than the votes present, with a quorum
- * between half of those and all?
+ * Would this many expected votes make sense? They must not be fewer than the votes present, and
+ * must not cost a quorate partition its quorum.
  * @param v        state
  * @param expected as cn_vote_set_expected()
  * @return true: it would @role any
@@ -194,7 +194,7 @@ void cn_vote_master_wins(struct cn_vote *v, bool on);
 CN_MUST_CHECK bool cn_vote_may_expect(const struct cn_vote *v, uint32_t expected);
 
 /**
- * The same for the votes of a known node.
+ * Would so many votes of a known node leave a quorum between half of the votes present and all?
  * @param v     state
  * @param node  an unknown one: false
  * @param votes as cn_vote_set_votes()

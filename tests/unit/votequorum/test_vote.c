@@ -511,6 +511,20 @@ static void vote_set_expected__seven_on_three__quorum_is_four(void **state)
 	assert_true(v->quorate);
 }
 
+static void vote_may_expect__without_quorum__any_number_from_the_votes_present(void **state)
+{
+	struct cn_vote_conf conf = {.votes = 1, .expected = 5};
+	struct cn_vote *v = &cluster[0];
+
+	(void)state;
+	start(2, &conf);
+	(void)meet(3);
+	assert_false(v->quorate);
+	for (uint32_t expected = 0; expected <= 9; expected++) {
+		assert_int_equal(cn_vote_may_expect(v, expected), expected >= 2);
+	}
+}
+
 static void vote_set_votes__known_unknown_and_device__counted_or_ignored(void **state)
 {
 	struct cn_vote_conf conf = {.votes = 1, .expected = 3};
@@ -706,6 +720,8 @@ int main(void)
 		cmocka_unit_test(vote_wait_for_all__join_fails_midway__still_waits),
 		cmocka_unit_test(vote_wait_for_all__lost_and_back__waits_again),
 		cmocka_unit_test(vote_set_expected__seven_on_three__quorum_is_four),
+		cmocka_unit_test(
+			vote_may_expect__without_quorum__any_number_from_the_votes_present),
 		cmocka_unit_test(vote_set_votes__known_unknown_and_device__counted_or_ignored),
 		cmocka_unit_test(vote_spare__majority__the_most_that_leaves_no_quorum_outside),
 		cmocka_unit_test(

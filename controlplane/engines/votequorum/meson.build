@@ -3,6 +3,7 @@ vote_lib = static_library('vote', 'vote.c', 'vq_wire.c', include_directories: ro
 dep_vote = declare_dependency(link_with: vote_lib, include_directories: root_inc)
 vq_engine_lib = static_library('votequorum_engine',
   'votequorum.c',
+  'vq_changes.c',
   'vq_clients.c',
   'vq_conf.c',
   'vq_device_keys.c', 'vq_extra.c',

@@ -64,6 +64,7 @@ void cn_vq_announce(struct cn_vq *e, uint32_t due)
 	}
 	if ((e->due & CN_VQ_DUE_SELF) != 0) {
 		w = self_info(e);
+		cn_vq_changes_fill(e, &w);
 		if (cn_vq_send(e, &w)) {
 			e->due &= ~(uint32_t)CN_VQ_DUE_SELF;
 			e->announced = w.flags;
@@ -191,6 +192,20 @@ void cn_vq_publish(struct cn_vq *e)
 
 /* Messages. */
 
+static void log_change_unsent(const struct cn_vq *e)
+{
+	cn_host_log(e->host, LOG_ERR,
+		"Cannot send the new votes to the other nodes: the send queue is full. "
+		"Reload again.");
+}
+
+static void send_change(struct cn_vq *e, uint8_t param, uint32_t value)
+{
+	if (!cn_vq_changes_send(e, param, e->host->node, value)) {
+		log_change_unsent(e);
+	}
+}
+
 static void take_reconfigure(struct cn_vq *e, const struct cn_vq_wire *w)
 {
 	switch (w->param) {
@@ -254,8 +269,7 @@ static void take_registration(struct cn_vq *e, uint32_t sender, const struct cn_
 /**
  * Own state has come back. If it was still waiting to be sent when the ring broke, it arrives after
  * the newer state that we sent before our barrier, and the others now believe the device's old
- * vote: sends it again, unless the present vote is under way behind it. A needless message could
- * undo a change of expected votes that is under way too.
+ * vote: sends it again, unless the present vote is under way behind it.
  */
 static void take_own_info(struct cn_vq *e)
 {
@@ -281,6 +295,10 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 	}
 	switch (w.fn) {
 	case CN_VQ_WIRE_NODEINFO:
+		if (w.node == e->host->node && m->node == w.node && !e->syncing &&
+			!cn_vq_changes_restore(e, &w)) {
+			log_change_unsent(e);
+		}
 		if (w.node == 0) {
 			cn_vote_hear_device(&e->vote, m->node, w.votes);
 		} else {
@@ -297,6 +315,7 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 		}
 		break;
 	case CN_VQ_WIRE_RECONFIGURE:
+		cn_vq_changes_take(e, m->node, &w);
 		take_reconfigure(e, &w);
 		break;
 	case CN_VQ_WIRE_QDEVICE_REG:
@@ -385,6 +404,30 @@ void cn_vq_polled(struct cn_vq *e)
 	}
 }
 
+static bool are_all_listed(const struct cn_vq *e)
+{
+	for (uint32_t i = 0; i < e->vote.now.n; i++) {
+		if (!cn_vq_conf_lists(e->host->keys, e->vote.now.id[i])) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/**
+ * A member that a reload removes stays in the ring for a moment, and the expected votes never fall
+ * below the votes present. So they are lowered again once it has left, or its vote would be
+ * expected for good. A ring that still has such a member must not do that: with that member's
+ * vote it could be a second quorum.
+ */
+static void finish_removal(struct cn_vq *e)
+{
+	if (e->removes && are_all_listed(e)) {
+		e->removes = false;
+		send_change(e, CN_VQ_WIRE_EXPECTED, e->conf.vote.expected);
+	}
+}
+
 static void sync_activate(void *env)
 {
 	struct cn_vq *e = env;
@@ -395,6 +438,7 @@ static void sync_activate(void *env)
 	e->turn = false; /* somebody may have sent our barrier in our name */
 	say_quorum(e);
 	cn_vq_notify_extras(e);
+	finish_removal(e);
 }
 
 static void sync_abort(void *env)
@@ -424,20 +468,6 @@ static void on_change(void *arg, const struct cn_map_change *c)
 		put_u8(e, "quorum.cancel_wait_for_all", 0);
 	}
 	e->reread_at = e->host->now(e->host->env);
-}
-
-static void send_change(struct cn_vq *e, uint8_t param, uint32_t value)
-{
-	struct cn_vq_wire w = {.fn = CN_VQ_WIRE_RECONFIGURE,
-		.node = e->host->node,
-		.param = param,
-		.value = value};
-
-	if (!cn_vq_send(e, &w)) {
-		cn_host_log(e->host, LOG_ERR,
-			"Cannot send the new votes to the other nodes: the send queue is full. "
-			"Reload again.");
-	}
 }
 
 static void publish_conf(const struct cn_vq *e)
@@ -493,6 +523,7 @@ static void reread(struct cn_vq *e)
 	cn_vq_publish(e);
 	cn_vq_announce(e, CN_VQ_DUE_SELF | CN_VQ_DUE_DEVICE);
 	us = cn_vote_self(&e->vote);
+	e->removes = (e->removes || us->expected < old.expected) && !are_all_listed(e);
 	if (us->votes != old.votes) {
 		send_change(e, CN_VQ_WIRE_VOTES, us->votes);
 	}

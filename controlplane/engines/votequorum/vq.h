@@ -9,6 +9,7 @@
 
 #include "controlplane/engines/engine.h"
 #include "controlplane/engines/votequorum/vote.h"
+#include "controlplane/engines/votequorum/vq_changes.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
 #include "controlplane/engines/votequorum/vq_wire.h"
 #include "controlplane/storage/file_health.h"
@@ -32,11 +33,14 @@ struct cn_vq {
 	bool polled;           /**< no need to wait for the device */
 	bool suspended;        /**< clients are told "no quorum", whatever the votes */
 	bool leaving;
-	bool device_ok;                   /**< the configuration allows one */
+	bool removes;   /**< a reload has lowered the expected votes, and removed a member */
+	bool device_ok; /**< the configuration allows one */
 	char device[CN_VQ_WIRE_NAME + 1]; /**< name; empty: none is known */
 	struct cn_client *registering;    /**< waits for its QDEVICE_REG; or NULL */
 	uint32_t due;                     /**< enum cn_vq_due: not sent yet, for lack of room */
 	uint32_t announced; /**< own flags as last sent, other than within a synchronisation */
+	struct cn_vq_change expected_change;
+	struct cn_vq_change votes_change; /**< of this node */
 	cn_ns retry_at;
 	cn_ns device_at; /**< when the device counts as silent; CN_NEVER */
 	cn_ns window_at; /**< of last_man_standing; CN_NEVER */

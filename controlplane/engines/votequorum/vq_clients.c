@@ -218,10 +218,7 @@ static enum cn_take set_extra(struct cn_vq *e, struct cn_client *c, const struct
 
 static enum cn_cs order(struct cn_vq *e, uint8_t param, uint32_t node, uint32_t value)
 {
-	struct cn_vq_wire w = {
-		.fn = CN_VQ_WIRE_RECONFIGURE, .node = node, .param = param, .value = value};
-
-	return cn_vq_send(e, &w) ? CN_CS_OK : CN_CS_NO_RESOURCES;
+	return cn_vq_changes_send(e, param, node, value) ? CN_CS_OK : CN_CS_NO_RESOURCES;
 }
 
 static enum cn_cs set_votes(struct cn_vq *e, uint32_t node, uint32_t votes)

@@ -68,6 +68,18 @@ static struct list read_list(struct cn_map *keys)
 	return l;
 }
 
+bool cn_vq_conf_lists(struct cn_map *keys, uint32_t id)
+{
+	const char *at = NULL;
+
+	while ((at = keys->ops->next(keys, "nodelist.node.", at, NULL)) != NULL) {
+		if (fnmatch("*.nodeid", at, 0) == 0 && cn_map_u32(keys, at, 0) == id) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /** Node ids, separated by blanks. @return false: something else */
 static bool read_ids(const char *text, struct cn_vote_conf *c)
 {

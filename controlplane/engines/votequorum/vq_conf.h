@@ -38,4 +38,7 @@ struct cn_vq_conf {
 CN_MUST_CHECK const char *cn_vq_conf_read(
 	struct cn_map *keys, const struct cn_vq_conf *running, struct cn_vq_conf *ret);
 
+/** @return whether the nodelist has a node with this id. @role control */
+bool cn_vq_conf_lists(struct cn_map *keys, uint32_t id);
+
 #endif

@@ -23,6 +23,8 @@
 #define CLUSTER 5u
 #define QUEUE   64u
 
+#define EXPECTED "runtime.coronet.votes.expected"
+
 struct message {
 	uint16_t function;
 	uint32_t len;
@@ -46,6 +48,7 @@ static struct node {
 
 static const struct cn_engine *const engine = &cn_engine_v1;
 static uint64_t ring_seq;
+static uint32_t n_changes; /**< RECONFIGURE messages that were sent */
 
 /* The hosts. */
 
@@ -69,6 +72,7 @@ static bool put(struct queue *q, uint16_t function, const void *body, uint32_t l
 static bool host_send(void *env, uint16_t function, const void *body, uint32_t len, bool safe)
 {
 	(void)safe;
+	n_changes += function == CN_VQ_WIRE_RECONFIGURE;
 	return put(&((struct node *)env)->port, function, body, len);
 }
 
@@ -186,6 +190,7 @@ static void start(struct node *n, uint32_t id)
 static int setup(void **state)
 {
 	(void)state;
+	n_changes = 0;
 	for (uint32_t i = 0; i < NODES; i++) {
 		start(&nodes[i], i + 1);
 	}
@@ -244,27 +249,133 @@ static void device__votes_while_the_ring_breaks__its_last_vote_stands(void **sta
 	}
 }
 
+/** An administrator on node i changes the expected votes, or the votes of a node. */
+static void change(uint32_t i, uint16_t type, uint32_t node, uint32_t value)
+{
+	struct cn_req_votequorum_set set = {.node = node, .value = value};
+	struct cn_request r = {.type = type, .body = (const void *)&set, .len = sizeof set};
+
+	assert_int_equal(engine->clients->request(nodes[i].e, &nodes[i].device, &r), CN_TAKE_DONE);
+	assert_int_equal(nodes[i].device.error, CN_CS_OK);
+}
+
+static void assert_everywhere(const char *key, uint32_t value)
+{
+	for (uint32_t i = 0; i < NODES; i++) {
+		assert_int_equal(cn_map_u32(nodes[i].host.keys, key, 0), value);
+	}
+}
+
+/** Lets the devices of both nodes vote, which gives quorum. */
+static void become_quorate(void)
+{
+	for (uint32_t i = 0; i < NODES; i++) {
+		device(i, CN_REQ_VOTEQUORUM_POLL, 1);
+		deliver_all();
+	}
+}
+
 /** A node's state that was read before its change of expected votes would undo that change. */
 static void expected_votes__lowered_behind_two_votes_of_the_device__they_stand(void **state)
 {
-	struct cn_req_votequorum_set set = {.value = CLUSTER - 2};
-	struct cn_request r = {.type = CN_REQ_VOTEQUORUM_SETEXPECTED,
-		.body = (const void *)&set,
-		.len = sizeof set};
-
 	(void)state;
 	device(0, CN_REQ_VOTEQUORUM_POLL, 1);
 	deliver_all();
 	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
 	device(0, CN_REQ_VOTEQUORUM_POLL, 1);
-	assert_int_equal(engine->clients->request(nodes[0].e, &nodes[0].device, &r), CN_TAKE_DONE);
-	assert_int_equal(nodes[0].device.error, CN_CS_OK);
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
 	deliver_all();
-	for (uint32_t i = 0; i < NODES; i++) {
-		assert_int_equal(
-			cn_map_u32(nodes[i].host.keys, "runtime.coronet.votes.expected", 0),
-			set.value);
+	assert_everywhere(EXPECTED, CLUSTER - 2);
+}
+
+static void expected_votes__own_device_votes_right_behind__never_undone(void **state)
+{
+	(void)state;
+	become_quorate();
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
+	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
+	deliver_all();
+	assert_everywhere(EXPECTED, CLUSTER - 2);
+	assert_int_equal(n_changes, 1);
+}
+
+static void expected_votes__ring_breaks_while_they_are_under_way__they_stand(void **state)
+{
+	(void)state;
+	become_quorate();
+	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
+	ring_begins();
+	device(0, CN_REQ_VOTEQUORUM_POLL, 1);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 1);
+	ring_ends();
+	deliver_all();
+	assert_everywhere(EXPECTED, CLUSTER - 2);
+}
+
+static void expected_votes__overtake_the_vote_of_another_device__they_stand(void **state)
+{
+	(void)state;
+	become_quorate();
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 1);
+	deliver_all();
+	assert_everywhere(EXPECTED, CLUSTER - 2);
+	assert_everywhere("runtime.coronet.votes.quorum", 2);
+	assert_int_equal(n_changes, 2);
+}
+
+static void expected_votes__both_nodes_change_them__the_later_change_stands(void **state)
+{
+	(void)state;
+	become_quorate();
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
+	change(1, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 3);
+	deliver_all();
+	assert_everywhere(EXPECTED, CLUSTER - 3);
+}
+
+static void votes__of_a_node_whose_device_votes_meanwhile__they_stand(void **state)
+{
+	(void)state;
+	become_quorate();
+	for (uint32_t id = 1; id <= NODES; id++) {
+		change(0, CN_REQ_VOTEQUORUM_SETVOTES, id, 2);
+		device(id - 1, CN_REQ_VOTEQUORUM_POLL, 0);
+		deliver_all();
+		assert_everywhere("runtime.coronet.votes.total", NODES + id);
 	}
+}
+
+/** The first node's list keeps only itself, while the second is still a member. */
+static void expected_votes__member_removed_by_a_reload__fall_once_it_has_left(void **state)
+{
+	struct node *n = &nodes[0];
+	struct cn_view alone = {.rep = 1, .n_members = 1, .members = &n->host.node};
+	char key[64];
+
+	(void)state;
+	assert_int_equal(cn_map_set_u32(n->host.keys, "nodelist.node.0.nodeid", 1), 0);
+	for (uint32_t i = 1; i < CLUSTER; i++) {
+		(void)snprintf(key, sizeof key, "nodelist.node.%u.ring0_addr", i);
+		assert_int_equal(n->host.keys->ops->del(n->host.keys, key), 0);
+	}
+	engine->control->on_time(n->e, host_now(n));
+	deliver_all();
+	ring_begins();
+	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
+	ring_ends();
+	assert_int_equal(n->port.n, 0);
+	assert_everywhere(EXPECTED, NODES);
+	alone.ring_seq = ring_seq + 4;
+	engine->ordered->sync_init(n->e, &alone);
+	engine->ordered->sync_activate(n->e);
+	deliver(0, &n->port);
+	assert_int_equal(cn_map_u32(n->host.keys, EXPECTED, 0), 1);
+	assert_true(n->quorate);
 }
 
 int main(void)
@@ -274,6 +385,12 @@ int main(void)
 		T(device__lets_one_node_win__both_are_quorate),
 		T(device__votes_while_the_ring_breaks__its_last_vote_stands),
 		T(expected_votes__lowered_behind_two_votes_of_the_device__they_stand),
+		T(expected_votes__own_device_votes_right_behind__never_undone),
+		T(expected_votes__ring_breaks_while_they_are_under_way__they_stand),
+		T(expected_votes__overtake_the_vote_of_another_device__they_stand),
+		T(expected_votes__both_nodes_change_them__the_later_change_stands),
+		T(votes__of_a_node_whose_device_votes_meanwhile__they_stand),
+		T(expected_votes__member_removed_by_a_reload__fall_once_it_has_left),
 	};
 
 	return cmocka_run_group_tests_name("votequorum_ring", tests, NULL, NULL);

@@ -13,6 +13,11 @@
 /** Most that a packet is charged besides its buffer: the kernel's descriptor, and what knet and a
  * cipher add [bytes]. */
 #define PACKET_CHARGE 1024u
+/** Most that a buffer of its own holds besides the frame: headers, what knet and a cipher add, and
+ * the kernel's list of fragments [bytes]. */
+#define BUFFER_EXTRA 576u
+/** The kernel's descriptor of such a buffer [bytes]. */
+#define DESCRIPTOR 320u
 
 void cn_direct_sockets_init(struct cn_direct_sockets *s, unsigned ifindex, uint8_t dscp)
 {
@@ -89,19 +94,23 @@ static int socket_for(struct cn_direct_sockets *s, const struct cn_direct_target
 	return fd;
 }
 
-/** @return most that the kernel charges to a socket for a burst [bytes]. A device without
- * scatter-gather can exceed it with `segments`, since each is then copied to a buffer of its own */
-static uint32_t charge_of(const struct cn_burst *b, bool segments)
+/**
+ * A queueing discipline such as tbf cuts a send into packets, and the kernel charges for each. With
+ * scatter-gather they share the send's pages. Without it, or if they are sent singly, each has a
+ * buffer whose size is a power of two. A burst that costs more than was reserved overfills the
+ * socket, which then drops the progress record behind it.
+ *
+ * @return most that the kernel charges to a socket for a burst, on any device [bytes]
+ */
+static uint32_t charge_of(const struct cn_burst *b)
 {
 	uint32_t charge = 0;
 
 	for (uint32_t i = 0; i < b->n; i++) {
 		uint32_t len = b->frame[i]->len;
-		bool joins = segments && i != 0 && len == b->frame[i - 1]->len;
+		uint32_t buffer = 1u << (32 - __builtin_clz(len + BUFFER_EXTRA - 1));
 
-		/* A send of its own has a buffer that is a power of two. Segments share one, but a
-		 * queueing discipline such as tbf cuts them into packets. */
-		charge += (joins ? len : 2 * len) + PACKET_CHARGE;
+		charge += CN_MAX(len + PACKET_CHARGE, buffer + DESCRIPTOR);
 	}
 	return charge;
 }
@@ -117,11 +126,11 @@ static bool is_busy(struct cn_direct_sockets *s, uint32_t i)
 	return v[SK_MEMINFO_WMEM_ALLOC] != 0;
 }
 
-struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct cn_burst *b,
-	uint32_t node, const struct cn_offload *offload)
+struct cn_room cn_direct_sockets_room(
+	struct cn_direct_sockets *s, const struct cn_burst *b, uint32_t node)
 {
-	uint32_t need =
-		charge_of(b, offload->state == CN_OFFLOAD_ON) + CN_BURST_SPARE * PACKET_CHARGE;
+	uint32_t charge = charge_of(b);
+	uint32_t need = charge + CN_BURST_SPARE * PACKET_CHARGE;
 	uint32_t at = place_of(s, node);
 	bool device = s->n > 1;
 
@@ -129,8 +138,7 @@ struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct 
 		return (struct cn_room){.n = b->n};
 	}
 	if (s->open[at].credit >= need || !is_busy(s, at) || s->open[at].credit >= need) {
-		/* The send may fall back to single datagrams, which raises the charge. */
-		s->open[at].credit -= CN_MIN(s->open[at].credit, charge_of(b, false));
+		s->open[at].credit -= CN_MIN(s->open[at].credit, charge);
 		return (struct cn_room){.n = b->n};
 	}
 	for (uint32_t i = 0; i < s->n && device; i++) {

@@ -54,8 +54,8 @@ void cn_direct_sockets_close(struct cn_direct_sockets *s);
  * @return as there
  * @role owner
  */
-struct cn_room cn_direct_sockets_room(struct cn_direct_sockets *s, const struct cn_burst *b,
-	uint32_t node, const struct cn_offload *offload);
+struct cn_room cn_direct_sockets_room(
+	struct cn_direct_sockets *s, const struct cn_burst *b, uint32_t node);
 
 /**
  * Sends datagrams in order, up to the first that the kernel does not take.

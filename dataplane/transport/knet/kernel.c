@@ -329,7 +329,7 @@ static struct cn_room direct_room(struct cn_transport *t, const struct cn_burst 
 
 	for (struct cn_knet_socket *s = t->link; links != 0 && room.n == 0; s++, links >>= 1) {
 		if ((links & 1) != 0) {
-			room = cn_direct_sockets_room(&s->direct, b, to, &s->offload);
+			room = cn_direct_sockets_room(&s->direct, b, to);
 		}
 	}
 	return room;

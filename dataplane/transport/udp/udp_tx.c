@@ -375,5 +375,5 @@ uint32_t cn_udp_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 
 struct cn_room cn_udp_direct_room(struct cn_transport *t, const struct cn_burst *b, uint32_t to)
 {
-	return cn_direct_sockets_room(&t->direct, b, to, &t->offload);
+	return cn_direct_sockets_room(&t->direct, b, to);
 }

@@ -89,9 +89,7 @@ static uint32_t room_in(uint32_t buffer, const struct cn_burst *b)
 	assert_int_equal(send(fd, "", 1, MSG_MORE), 1);
 	assert_int_equal(cn_socket_option(fd, SOL_SOCKET, SO_SNDBUF, (int)buffer / 2), 0);
 	sockets.open[0].credit = 0;
-	return cn_direct_sockets_room(
-		&sockets, b, target.node, &(struct cn_offload){.state = CN_OFFLOAD_ON})
-		.n;
+	return cn_direct_sockets_room(&sockets, b, target.node).n;
 }
 
 static void room__a_shaper_may_cut_the_send__progress_records_still_fit(void **state)
@@ -112,6 +110,30 @@ static void room__a_shaper_may_cut_the_send__progress_records_still_fit(void **s
 	assert_int_equal(room_in(CN_DIRECT_SOCKET_BUF, &b), b.n);
 }
 
+static void room__device_without_scatter_gather__progress_records_still_fit(void **state)
+{
+	/* What Linux on x86-64 charges for each packet that it copies to a buffer of its own. */
+	static const struct {
+		uint32_t len;
+		uint32_t charge;
+	} packets[] = {{600, 2304}, {900, 2304}, {1445, 2304}, {3900, 8448}, {8800, 16640}};
+	const uint32_t record = 832;
+
+	(void)state;
+	(void)round_trip(CN_OFFLOAD_OFF);
+	for (size_t k = 0; k < CN_ARRAY_LEN(packets); k++) {
+		struct cn_frame frame = {.len = packets[k].len};
+		struct cn_burst b = {.n = CN_MIN(CN_BURST_FRAMES, CN_BURST_BYTES / frame.len)};
+
+		for (uint32_t i = 0; i < b.n; i++) {
+			b.frame[i] = &frame;
+		}
+		assert_int_equal(
+			room_in(b.n * packets[k].charge + CN_BURST_SPARE * record - 1, &b), 0);
+		assert_int_equal(room_in(2 * CN_DIRECT_SOCKET_BUF, &b), b.n);
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -119,6 +141,7 @@ int main(void)
 		TEST(send__neighbours_of_one_length__one_call),
 		TEST(send__many_nodes__bounded_sockets_and_the_port_stays_taken),
 		TEST(room__a_shaper_may_cut_the_send__progress_records_still_fit),
+		TEST(room__device_without_scatter_gather__progress_records_still_fit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "controlplane/host/control.h"
 
 #include "controlplane/host/control_internal.h"
+#include "controlplane/host/health/control_watch.h"
 #include "controlplane/host/setup/realtime.h"
 #include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
@@ -365,8 +366,29 @@ static bool linger(struct cn_control *c)
 	return worked || !looked;
 }
 
+/** Has a daemon's control thread watched; an application watches itself. @return true if it is */
+static bool start_watch(const struct cn_control *c, struct cn_control_watch *w)
+{
+	const struct cn_stats_page *counters = c->counters.map.base;
+	int rc;
+
+	if (c->conf.guest != NULL) {
+		return false;
+	}
+	rc = cn_control_watch_start(w, &counters->updated_ns, STATUS_INTERVAL / CN_MS(1));
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Cannot watch the control thread: %s. The daemon will not abort if that "
+			"hangs. Check its limits on threads and files.",
+			strerrordesc_np(-rc));
+	}
+	return rc == 0;
+}
+
 enum cn_exit_status cn_control_run(struct cn_control *c)
 {
+	struct cn_control_watch watch;
+	bool is_watched = start_watch(c, &watch);
 	int rc;
 
 	c->now = cn_clock_now();
@@ -389,6 +411,9 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 		if (c->more && c->stage == CN_CONTROL_RUNNING) {
 			c->more = linger(c);
 		}
+	}
+	if (is_watched) {
+		cn_control_watch_stop(&watch);
 	}
 	cn_planes_stop(&c->planes);
 	if (cn_effects_left(c->effects)) { /* otherwise the peers learn it from the watcher */

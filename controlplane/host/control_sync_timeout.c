@@ -17,15 +17,21 @@
 #define NAMED 8u
 /** More than the quorum device's, which is waited for in a synchronisation [ms]. */
 #define ABOVE_DEVICE 5000u
+/** More than the longest time for which the ring waits for a silent member [ms]. */
+#define ABOVE_PATIENCE 1000u
 
 static cn_ns limit_of(const struct cn_control *c)
 {
 	struct cn_map *keys = cn_cmap_store_map(c->keys);
+	const struct cn_conf_totem *totem = &c->conf.conf->totem;
 	uint64_t ms = c->conf.conf->sync_timeout_ms;
 
 	if (ms == 0) {
 		return CN_NEVER;
 	}
+	/* While the ring waits for a silent host, barriers stand still, and no engine is to blame.
+	 */
+	ms = CN_MAX(ms, (uint64_t)totem->token_ms + totem->consensus_ms + ABOVE_PATIENCE);
 	if (cn_map_str(keys, "quorum.device.model") != NULL) {
 		ms = CN_MAX(ms, cn_map_u32(keys, "quorum.device.sync_timeout", 30000) +
 					(uint64_t)ABOVE_DEVICE);
@@ -104,6 +110,7 @@ void cn_control_patience(struct cn_control *c)
 	uint64_t ring = c->report.state == CN_STATE_OPERATIONAL ? c->report.ring.seq : 0;
 	uint32_t n = silent_nodes(c, &w, nodes);
 
+	cn_patience_running(&c->patience, c->now);
 	switch (cn_patience_look(&c->patience, &w, ring, c->now, limit_of(c))) {
 	case CN_PATIENCE_TELL:
 		cn_log(CN_LOG_MAIN, LOG_WARNING,

@@ -53,7 +53,7 @@ LAYERS = {
     "controlplane/status": ["controlplane/config", "controlplane/engines", "controlplane/log",
                             "controlplane/membership", "dataplane/core", "dataplane/detector",
                             "controlplane/storage", "dataplane/totem", "ipc-shm/proto"],
-    "controlplane/host/health": ["dataplane/sync"],
+    "controlplane/host/health": ["dataplane/sync", "rings/wake"],
     "controlplane/host/rekey": ["controlplane/config", "controlplane/engines", "controlplane/log",
                                 "dataplane/transport/crypto"],
     "controlplane/host/reload": ["controlplane/cmap", "controlplane/config", "controlplane/engines",

@@ -515,8 +515,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"coronet.sync_timeout", U32, RESTART, .unit = "ms", .deflt = "30000",
 		CONF(sync_timeout_ms),
 		.help = "Members that hold up a synchronisation for this time are left out of "
-			"the ring, if all others are Coronet nodes. With a quorum device the "
-			"time is its `sync_timeout` plus 5 s, if that is longer. 0: never."},
+			"the ring, if all others are Coronet nodes. The time is at least "
+			"`totem.token` plus `consensus` plus 1 s, and a quorum device's "
+			"`sync_timeout` plus 5 s. 0: never."},
 	{"coronet.crypto_gcm", BOOL(NO_YES), RELOAD, CONF(crypto_gcm), .deflt = "no",
 		.help = "Encrypts data with [AES-GCM](../security.md#aes-gcm), which is faster, "
 			"between nodes that both set this (knet, rdma). Needs "

@@ -37,6 +37,7 @@ struct resource {
 	bool watched; /**< it runs */
 	bool failed;
 	bool warned;                   /**< that it has no recovery */
+	bool is_excused;               /**< it was silent at the last check, which was late */
 	cn_ns period;                  /**< while it is watched; CN_NEVER: it may be silent */
 	cn_ns at;                      /**< of the next look; CN_NEVER */
 	char path[CN_MAP_KEY_MAX + 1]; /**< of its keys, with the dot at the end */
@@ -196,8 +197,12 @@ static void check(struct wd *w, struct resource *r)
 {
 	cn_ns now = w->host->now(w->host->env);
 	uint64_t last = cn_map_u64(w->host->keys, key_of(r, "last_updated"), 0);
+	bool is_silent = last + r->period + r->period / 2 < now;
 
-	if (last + r->period + r->period / 2 < now) {
+	/* A check that is late shows that the host may have stood still, and the program with it.
+	 * The program gets one more period then, or a pause would reset the host. */
+	r->is_excused = is_silent && !r->is_excused && now > r->at + r->period / 4;
+	if (is_silent && !r->is_excused) {
 		fail(w, r);
 		return;
 	}

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/** Looks come once a second, so a longer gap than this is a pause. */
+#define PAUSE CN_SEC(3)
+
 static bool any(const uint64_t set[CN_SYNC_WAIT_WORDS])
 {
 	uint64_t all = 0;
@@ -36,6 +39,14 @@ static bool may_give_up(const struct cn_sync_wait *w)
 static bool waits(const struct cn_sync_wait *w, uint64_t ring)
 {
 	return ring != 0 && w->ring_seq == ring && any(w->silent);
+}
+
+void cn_patience_running(struct cn_patience *p, cn_ns now)
+{
+	if (now - p->ran_at > PAUSE) {
+		p->since = cn_ns_min(now, p->since + (now - p->ran_at));
+	}
+	p->ran_at = now;
 }
 
 enum cn_patience_verdict cn_patience_look(

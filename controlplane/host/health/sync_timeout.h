@@ -24,10 +24,20 @@ enum cn_patience_verdict {
 /** What has been seen so far. Zeroed: nothing. Treat the fields as private. */
 struct cn_patience {
 	struct cn_sync_wait last;
-	cn_ns since; /**< since when nothing has changed */
+	cn_ns since;  /**< since when nothing has changed */
+	cn_ns ran_at; /**< of the last cn_patience_running() */
 	bool told;
 	bool given_up;
 };
+
+/**
+ * The caller runs; to be called before each look. A gap of several seconds is its own pause, which
+ * does not count as waiting. Otherwise a host that resumes would evict the members that had stood
+ * still with it, or itself.
+ *
+ * @role control
+ */
+void cn_patience_running(struct cn_patience *p, cn_ns now);
 
 /**
  * Looks at a synchronisation; to be called about once a second.

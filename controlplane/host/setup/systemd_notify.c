@@ -61,7 +61,8 @@ void cn_notify_alive(void)
 
 void cn_notify_waiting(void)
 {
-	(void)tell("EXTEND_TIMEOUT_USEC=60000000"); /* as above */
+	/* A day, because the manager also counts the time in which the host stands still. */
+	(void)tell("EXTEND_TIMEOUT_USEC=86400000000");
 }
 
 void cn_notify_stopping(void)

@@ -9,7 +9,7 @@
 void cn_notify_ready(void);
 /** Both planes make progress; sent every second. @role control */
 void cn_notify_alive(void);
-/** The daemon waits, which is no fault; to be sent again within a minute. @role control */
+/** The daemon waits, which is no fault; to be sent again within a day. @role control */
 void cn_notify_waiting(void);
 /** The daemon is stopping. @role control */
 void cn_notify_stopping(void);

@@ -168,6 +168,18 @@ def serve_reads_the_daemon(host):
     host.systemctl("stop", "coronet-serve")
 
 
+def pause_is_no_hang(host, seconds):
+    """systemd's watchdog counts the time in which the host stood still, so the unit has none."""
+    pid = host.systemctl("show", "-P", "MainPID", "coronetd").stdout.strip()
+    host.run("kill", "-STOP", pid)
+    time.sleep(seconds)
+    host.run("kill", "-CONT", pid)
+    time.sleep(2)
+    got = host.systemctl("show", "-p", "ActiveState,MainPID,WatchdogUSec", "coronetd").stdout
+    if sorted(got.split()) != ["ActiveState=active", f"MainPID={pid}", "WatchdogUSec=0"]:
+        raise vsrun.Failed(f"after a pause of {seconds} s:\n{got}{host.text()}")
+
+
 def kill_is_reported(host):
     """systemd ends the rest of a unit whose main process has died. The watcher reports first."""
     host.systemctl("start", "coronetd")
@@ -212,13 +224,14 @@ def service(args):
         if found != [pid] * 3:
             raise vsrun.Failed(f"pgrep, pidof and the pid file give {found}, not {pid}")
         serve_reads_the_daemon(host)
+        pause_is_no_hang(host, 65 if args.full else 1)
         host.systemctl("stop", "corosync")
         host.wait_for("ended", "the service outlives the daemon")
         result = host.systemctl("show", "-P", "Result", "-P", "ActiveState", "coronetd").stdout
         if result.split() != ["success", "inactive"]:
             raise vsrun.Failed(f"the daemon's end: {result}\n{host.text()}")
         kill_is_reported(host)
-    return "started, known by both names, stopped, killed"
+    return "started, known by both names, paused, stopped, killed"
 
 
 def main():

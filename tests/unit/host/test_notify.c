@@ -54,7 +54,7 @@ static void notify__with_a_manager__told_in_its_words(void **state)
 	cn_notify_alive();
 	expect(fd, "WATCHDOG=1");
 	cn_notify_waiting();
-	expect(fd, "EXTEND_TIMEOUT_USEC=60000000");
+	expect(fd, "EXTEND_TIMEOUT_USEC=86400000000");
 	cn_notify_stopping();
 	expect(fd, "STOPPING=1");
 	assert_int_equal(close(fd), 0);

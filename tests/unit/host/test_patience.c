@@ -111,6 +111,17 @@ static void look__ring_is_being_formed__time_does_not_count(void **state)
 	assert_int_equal(cn_patience_look(&p, &w, 12, CN_MS(231000), LIMIT), CN_PATIENCE_GIVE_UP);
 }
 
+static void look__own_pause__does_not_count(void **state)
+{
+	(void)state;
+	cn_patience_running(&p, CN_MS(1000));
+	assert_int_equal(look(8, 5, 4, 0, 1000), CN_PATIENCE_NOTHING);
+	for (uint64_t s = 0; s <= 30; s++) {
+		cn_patience_running(&p, CN_SEC(63 + s));
+		assert_int_equal(look(8, 5, 4, 0, (63 + s) * 1000) == CN_PATIENCE_GIVE_UP, s == 30);
+	}
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup(f, setup)
@@ -121,6 +132,7 @@ int main(void)
 		CASE(look__all_are_silent__nobody_is_to_blame),
 		CASE(look__no_limit__never_given_up),
 		CASE(look__ring_is_being_formed__time_does_not_count),
+		CASE(look__own_pause__does_not_count),
 	};
 #undef CASE
 

@@ -157,6 +157,23 @@ static void process__silent_while_running__not_tickled_any_more(void **state)
 	assert_int_equal(n_resets + n_offs, 0);
 }
 
+static void process__host_stands_still__has_one_more_period(void **state)
+{
+	(void)state;
+	start_with_device();
+	process("reboot");
+	bed_now += CN_SEC(62);
+	bed_pass(500);
+	beat();
+	bed_pass(1000);
+	assert_int_equal(n_resets, 0);
+	bed_now += CN_SEC(62);
+	bed_pass(500);
+	assert_int_equal(n_resets, 0);
+	bed_pass(600);
+	assert_int_equal(n_resets, 1);
+}
+
 static void process__without_period__only_its_word_counts(void **state)
 {
 	(void)state;
@@ -319,6 +336,7 @@ int main(void)
 		CASE(init__no_device__timeout_is_told),
 		CASE(device__all_is_well__tickled_twice_a_timeout_and_closed),
 		CASE(process__silent_while_running__not_tickled_any_more),
+		CASE(process__host_stands_still__has_one_more_period),
 		CASE(process__without_period__only_its_word_counts),
 		CASE(process__shorter_period__counts_once_the_old_one_is_over),
 		CASE(process__says_that_it_failed__its_recovery),

@@ -163,3 +163,18 @@ void cn_conf_digest(
 		ret[i] = (uint16_t)(h[i] ^ h[i] >> 16 ^ h[i] >> 32 ^ h[i] >> 48);
 	}
 }
+
+uint64_t cn_conf_digest_file(const struct cn_conf_tree *t)
+{
+	uint64_t h = CN_HASH_INIT;
+
+	for (size_t i = 0; i < t->n_sorted; i++) {
+		const struct cn_conf_item *it = t->sorted[i];
+
+		if (it->kind == CN_CONF_ITEM && it->file == t->files[0]) {
+			add_text(&h, it->path);
+			add_text(&h, it->value);
+		}
+	}
+	return h;
+}

@@ -46,4 +46,14 @@ enum cn_conf_group {
 void cn_conf_digest(
 	const struct cn_conf *c, const struct cn_conf_tree *t, uint16_t ret[CN_CONF_GROUP_N]);
 
+/**
+ * A digest of all keys of a file, by which `coronet diagnose` sees that it has changed. It leaves
+ * out comments and layout, the secret of totem.key, and uidgid.d, which its reader may not see.
+ *
+ * @param t the sealed tree of the file
+ * @return the digest
+ * @role any
+ */
+uint64_t cn_conf_digest_file(const struct cn_conf_tree *t);
+
 #endif

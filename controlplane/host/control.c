@@ -120,6 +120,7 @@ static void publish_status(struct cn_control *c)
 	memb.failures_detected = c->n_failures;
 	c->report.snapshot = cn_snapshots_latest(c->planes.snapshots);
 	c->report.links = cn_control_links(c);
+	c->report.file_digest = c->reload.file_digest;
 	c->report.state = cn_memb_state(cn_effects_memb(c->effects));
 	c->report.n_clients = cn_server_clients(c->server);
 	c->report.hugepage_bytes = cn_server_hugepage_bytes(c->server);
@@ -283,7 +284,7 @@ static int timeout_ms(const struct cn_control *c, cn_ns now)
 	at = cn_ns_min(at, cn_ring_id_store_deadline(c->store));
 	at = cn_ns_min(at, cn_ns_min(c->status_at, c->grow_at));
 	at = cn_ns_min(at, c->rekey.at);
-	at = cn_ns_min(at, cn_ns_min(c->precheck.late_at, c->reload.resolver.at));
+	at = cn_ns_min(at, cn_ns_min(c->precheck.tick_at, c->reload.resolver.at));
 	if (c->stage != CN_CONTROL_RUNNING) {
 		at = cn_ns_min(at, c->stage_end);
 	}

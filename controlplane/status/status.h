@@ -98,6 +98,14 @@ struct cn_status_slow_reader {
 	struct cn_status_str group;
 };
 
+/** The configuration file. */
+struct cn_status_file {
+	uint64_t digest;              /**< cn_conf_digest_file() of what is in effect */
+	struct cn_status_str path;    /**< empty: the daemon does not tell */
+	struct cn_status_str refusal; /**< for people: why the last reload failed here */
+	uint64_t has_changed;         /**< not the daemon's: cn_diagnose_file_compare() sets it */
+};
+
 struct cn_status_engine {
 	uint32_t service;
 	uint32_t on_data_plane;
@@ -198,6 +206,8 @@ struct cn_status {
 	struct cn_status_bypass bypass[CN_STATUS_LINKS];
 	struct cn_status_sections sections; /**< see cn_replica_query_sections() */
 	struct cn_status_absent absent;
+
+	struct cn_status_file file;
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

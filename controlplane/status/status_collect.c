@@ -285,6 +285,20 @@ static void collect_write_errors(const struct cn_status_source *src, struct cn_s
 	}
 }
 
+static void collect_file(const struct cn_status_source *src, struct cn_status *s)
+{
+	const char *path = cn_map_str(src->keys, "runtime.coronet.config_file");
+	const char *refusal = cn_map_str(src->keys, "config.reload_error_message");
+
+	s->file.digest = src->file_digest;
+	if (path != NULL) {
+		s->file.path = cn_status_add_str(s, path);
+	}
+	if (refusal != NULL) {
+		s->file.refusal = cn_status_add_str(s, refusal);
+	}
+}
+
 void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret)
 {
 	cn_status_init(ret);
@@ -298,6 +312,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	if (src->conf->hazard != NULL) {
 		ret->hazard = cn_status_add_str(ret, src->conf->hazard);
 	}
+	collect_file(src, ret);
 	collect_ring(src, ret);
 	collect_bypass(src, ret);
 	collect_quorum(src, ret);

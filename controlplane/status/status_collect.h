@@ -32,6 +32,7 @@ struct cn_status_source {
 	const char *version; /**< of the daemon */
 	const char *memory;  /**< description of what was allocated */
 
+	uint64_t file_digest;  /**< of the configuration file in effect */
 	uint32_t me;           /**< own node id */
 	uint32_t rx_capacity;  /**< of the receive buffer [frames] */
 	uint32_t window_offer; /**< largest window that this node would allow [frames] */

@@ -65,7 +65,8 @@ static void try_agree(const uint8_t *msg, size_t len, bool foreign)
 	cn_assert(cn_agree_decode(out, HEADER + cn_agree_encode(&m, out + HEADER), false, &again) ==
 		  CN_OK);
 	cn_assert(again.kind == m.kind && again.node == m.node && again.round == m.round &&
-		  again.refused == m.refused && strcmp(again.text, m.text) == 0);
+		  again.refused == m.refused && again.n_removed == m.n_removed &&
+		  strcmp(again.text, m.text) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,6 +6,7 @@
  */
 #include "apps/coronet/diagnose/diagnose.h"
 
+#include "apps/coronet/diagnose/diagnose_file.h"
 #include "apps/coronet/diagnose/diagnose_links.h"
 #include "apps/coronet/diagnose/diagnose_paths.h"
 #include "apps/coronet/diagnose/diagnose_peers.h"
@@ -279,6 +280,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	cn_diagnose_peers_excluded,
 	cn_diagnose_peers_settings,
 	check_hazard,
+	cn_diagnose_file,
 	cn_diagnose_paths,
 	check_one_way,
 	cn_diagnose_peers_unsteady,

@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/diagnose/diagnose.h"
+#include "apps/coronet/diagnose/diagnose_file.h"
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/status/status_json.h"
 #include "apps/coronet/status/status_text.h"
@@ -78,6 +79,7 @@ int cn_cmd_diagnose(int argc, char **argv)
 	if (!cn_diagnose_is_current(&status, cn_clock_now(), errbuf, sizeof errbuf)) {
 		return fail(argv[0], errbuf);
 	}
+	cn_diagnose_file_compare(&status);
 	n = o.json ? cn_diagnose_print_json(&status, stdout)
 		   : cn_diagnose_print(&status, o.detail, stdout);
 	return n == 0 ? CN_CMD_OK : CN_CMD_FOUND;

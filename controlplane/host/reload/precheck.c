@@ -15,8 +15,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/** Members have so long to answer. */
-#define PATIENCE CN_SEC(10)
+/**
+ * Members have so many ticks to answer. A tick is a SAFE message of the asker, sent a second after
+ * the last one has come back. So only time in which the ring reaches every member counts. A fixed
+ * timeout would end while the ring still waits for a silent host, and blame a node that is well.
+ */
+#define TICKS         10u
+#define TICK_INTERVAL CN_SEC(1)
 
 /** Function of the cfg service that has every node read its file, and its length. @source Corosync
  * 3.1.7 exec/cfg.c */
@@ -25,7 +30,7 @@
 
 void cn_precheck_init(struct cn_precheck *c, const struct cn_precheck_conf *conf)
 {
-	*c = (struct cn_precheck){.conf = *conf, .late_at = CN_NEVER};
+	*c = (struct cn_precheck){.conf = *conf, .tick_at = CN_NEVER};
 }
 
 void cn_precheck_ask(struct cn_precheck *c, cn_manage_agreed fn, void *arg)
@@ -35,18 +40,17 @@ void cn_precheck_ask(struct cn_precheck *c, cn_manage_agreed fn, void *arg)
 	c->callers[c->n_callers++] = (struct cn_precheck_caller){.fn = fn, .arg = arg};
 }
 
-/** The first who asks has its answer. */
-static void answer(struct cn_precheck *c, int rc)
+/** The first who asks has its answer. @param why for a failure */
+static void answer(struct cn_precheck *c, int rc, const char *why)
 {
 	struct cn_precheck_caller a = c->callers[0];
 
 	c->question.running = false;
-	c->late_at = CN_NEVER;
+	c->tick_at = CN_NEVER;
 	c->n_callers--;
 	memmove(&c->callers[0], &c->callers[1], c->n_callers * sizeof c->callers[0]);
 	if (rc != 0) {
-		cn_reload_failed(c->conf.reload,
-			rc == -EINVAL ? c->refusal : "the check could not be sent to all nodes");
+		cn_reload_failed(c->conf.reload, why);
 	}
 	a.fn(a.arg, rc);
 }
@@ -58,6 +62,7 @@ static bool send_message(struct cn_precheck *c, const struct cn_agree_msg *m)
 	return c->conf.send(c->conf.env, &(struct cn_loader_msg){.service = CN_EXEC_CORONET,
 						 .function = CN_SYNC_WIRE_FN_AGREE,
 						 .body = body,
+						 .safe = m->kind == CN_AGREE_TICK,
 						 .len = cn_agree_encode(m, body)});
 }
 
@@ -67,16 +72,58 @@ static void begin(struct cn_precheck *c, const struct cn_precheck_ring *ring, cn
 	struct cn_agree_msg m = {.kind = CN_AGREE_ASK, .node = c->conf.me};
 
 	if ((ring->limits->features & CN_FEATURE_AGREE) == 0) {
-		answer(c, 0);
+		answer(c, 0, NULL);
 		return;
 	}
-	cn_agree_begin(&c->question, ring->members, ring->n_members);
+	cn_agree_begin(&c->question, c->conf.me, ring->members, ring->n_members);
+	c->n_ticks = 0;
+	c->n_reasons = 0;
 	m.round = c->question.round;
 	if (!send_message(c, &m)) {
-		answer(c, -EAGAIN);
+		answer(c, -EAGAIN, "the check could not be sent to all nodes");
 		return;
 	}
-	c->late_at = now + PATIENCE;
+	c->tick_at = now + TICK_INTERVAL;
+}
+
+static const char *reason_of(const struct cn_precheck *c, uint32_t node)
+{
+	for (uint32_t i = 0; i < c->n_reasons; i++) {
+		if (c->reason[i].node == node) {
+			return c->reason[i].text;
+		}
+	}
+	return "run coronet conf check there";
+}
+
+/** Ends the question: logs each veto, or else the member that has not answered. */
+static void conclude(struct cn_precheck *c)
+{
+	const struct cn_agree *q = &c->question;
+	uint32_t missing = cn_agree_missing(q);
+	char why[CN_AGREE_TEXT + 32];
+	int rc = 0;
+
+	for (const struct cn_agree_member *m = q->member; m < q->member + q->n_members; m++) {
+		if (cn_agree_is_veto(m)) {
+			cn_log(CN_LOG_MAIN, LOG_ERR,
+				"Reload rejected: invalid configuration on node %u: %s", m->id,
+				reason_of(c, m->id));
+			(void)snprintf(why, sizeof why, "node %u: %s", m->id, reason_of(c, m->id));
+			rc = -EINVAL;
+		}
+	}
+	if (missing != 0) {
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Reload rejected: node %u did not validate its file in time. Check its "
+			"disk "
+			"and name resolution.",
+			missing);
+		(void)snprintf(
+			why, sizeof why, "node %u did not validate its file in time", missing);
+		rc = -ETIMEDOUT;
+	}
+	answer(c, rc, rc != 0 ? why : NULL);
 }
 
 bool cn_precheck_poll(struct cn_precheck *c, const struct cn_precheck_ring *ring, cn_ns now)
@@ -92,25 +139,23 @@ bool cn_precheck_poll(struct cn_precheck *c, const struct cn_precheck_ring *ring
 		begin(c, ring, now);
 		return true;
 	}
-	if (cn_agree_complete(&c->question)) {
-		answer(c, c->question.refused ? -EINVAL : 0);
+	if (cn_agree_complete(&c->question) || c->n_ticks >= TICKS) {
+		conclude(c);
 		return true;
 	}
-	if (now < c->late_at) {
-		return false;
+	if (now >= c->tick_at) {
+		struct cn_agree_msg m = {
+			.kind = CN_AGREE_TICK, .node = c->conf.me, .round = c->question.round};
+
+		c->tick_at = send_message(c, &m) ? CN_NEVER : now + TICK_INTERVAL;
 	}
-	cn_log(CN_LOG_MAIN, LOG_ERR,
-		"Reload rejected: node %u did not validate its file in time. Check its disk and "
-		"name resolution.",
-		cn_agree_missing(&c->question));
-	answer(c, -ETIMEDOUT);
-	return true;
+	return false;
 }
 
 void cn_precheck_change(struct cn_precheck *c)
 {
 	c->question.running = false;
-	c->late_at = CN_NEVER;
+	c->tick_at = CN_NEVER;
 }
 
 static void send_answer(struct cn_precheck *c, const struct cn_agree_msg *m)
@@ -129,7 +174,8 @@ static void look_at_file(const struct cn_resolver_request *w)
 	struct cn_precheck *c = w->owner;
 	struct cn_agree_msg m = {.kind = CN_AGREE_ANSWER, .node = w->node, .round = w->id};
 
-	m.refused = cn_reload_check(c->conf.reload, m.text, sizeof m.text) != 0;
+	m.refused = cn_reload_check(
+			    c->conf.reload, m.text, sizeof m.text, m.removed, &m.n_removed) != 0;
 	send_answer(c, &m);
 }
 
@@ -149,6 +195,15 @@ static void take_question(struct cn_precheck *c, const struct cn_agree_msg *aske
 	}
 }
 
+static void take_answer(struct cn_precheck *c, uint32_t node, const struct cn_agree_msg *m)
+{
+	if (cn_agree_answer(&c->question, node, m) && m->refused != 0 &&
+		c->n_reasons < CN_PRECHECK_REASONS) {
+		c->reason[c->n_reasons].node = node;
+		memcpy(c->reason[c->n_reasons++].text, m->text, sizeof m->text);
+	}
+}
+
 enum cn_verdict cn_precheck_message(struct cn_precheck *c, const struct cn_svc_msg *m)
 {
 	struct cn_agree_msg msg;
@@ -159,12 +214,12 @@ enum cn_verdict cn_precheck_message(struct cn_precheck *c, const struct cn_svc_m
 	}
 	if (msg.kind == CN_AGREE_ASK && msg.node == m->node) {
 		take_question(c, &msg);
-	} else if (msg.kind == CN_AGREE_ANSWER && msg.node == c->conf.me &&
-		   cn_agree_answer(&c->question, m->node, msg.round, msg.refused != 0) &&
-		   msg.refused != 0) {
-		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"Reload rejected: invalid configuration on node %u: %s", m->node, msg.text);
-		(void)snprintf(c->refusal, sizeof c->refusal, "node %u: %s", m->node, msg.text);
+	} else if (msg.kind == CN_AGREE_ANSWER && msg.node == c->conf.me) {
+		take_answer(c, m->node, &msg);
+	} else if (msg.kind == CN_AGREE_TICK && m->node == c->conf.me && c->question.running &&
+		   msg.round == c->question.round) {
+		c->n_ticks++;
+		c->tick_at = *c->conf.reload->resolver.conf.now + TICK_INTERVAL;
 	}
 	return CN_OK;
 }

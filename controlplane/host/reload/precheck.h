@@ -15,6 +15,9 @@
 /** Most callers that wait for a pre-check: the cfg engine and signals. */
 #define CN_PRECHECK_CALLERS 4u
 
+/** Most refusals whose reasons are kept. */
+#define CN_PRECHECK_REASONS 16u
+
 /** Who waits for the result of a pre-check. */
 struct cn_precheck_caller {
 	cn_manage_agreed fn;
@@ -44,8 +47,13 @@ struct cn_precheck {
 	struct cn_precheck_caller
 		callers[CN_PRECHECK_CALLERS]; /**< [n_callers]; the first is served */
 	struct cn_agree question;             /**< for the first */
-	cn_ns late_at;                        /**< when it times out; CN_NEVER: none runs */
-	char refusal[CN_AGREE_TEXT + 32];     /**< the last one, with its node */
+	cn_ns tick_at;    /**< when to send the next tick; CN_NEVER: none is due */
+	uint32_t n_ticks; /**< that have come back */
+	uint32_t n_reasons;
+	struct {
+		uint32_t node;
+		char text[CN_AGREE_TEXT];
+	} reason[CN_PRECHECK_REASONS]; /**< [n_reasons] of members that have refused */
 };
 
 /** Makes the state, with no pre-check running. @role control */

@@ -18,10 +18,14 @@
 /** Room for a member's reason, with its NUL [bytes]. */
 #define CN_AGREE_TEXT 512u
 /** Longest message without the executive header [bytes]. */
-#define CN_AGREE_BODY_MAX (24u + CN_AGREE_TEXT)
+#define CN_AGREE_BODY_MAX (28u + CN_AGREE_TEXT + 4u * CN_NODES_MAX)
 
 /** What a message is. */
-enum cn_agree_kind { CN_AGREE_ASK = 1, CN_AGREE_ANSWER = 2 };
+enum cn_agree_kind {
+	CN_AGREE_ASK = 1,
+	CN_AGREE_ANSWER = 2,
+	CN_AGREE_TICK = 3 /**< from the asker to itself: the ring has reached all members */
+};
 
 /** A message. */
 struct cn_agree_msg {
@@ -30,6 +34,10 @@ struct cn_agree_msg {
 	uint64_t round;           /**< number of the question at that node */
 	uint32_t refused;         /**< ANSWER: 0: yes; else no */
 	char text[CN_AGREE_TEXT]; /**< ANSWER: why not; ends with a NUL */
+	/** ANSWER: the nodes that the sender's file removes. They follow the text, if there are
+	 * any, where releases up to 0.6.0 do not look. */
+	uint32_t n_removed;
+	uint32_t removed[CN_NODES_MAX];
 };
 
 /**
@@ -58,12 +66,16 @@ uint32_t cn_agree_encode(const struct cn_agree_msg *m, uint8_t *dst);
 /** A question under way. Zeroed: none. */
 struct cn_agree {
 	bool running;
-	bool refused;       /**< somebody has */
 	uint64_t round;     /**< of this question; keeps counting */
 	uint32_t n_members; /**< who is asked */
-	uint32_t n_answers; /**< so far */
-	uint32_t members[CN_NODES_MAX];
-	bool answered[CN_NODES_MAX];
+	uint32_t asker;
+	bool has_own_list; /**< the asker's file is valid, and decides who is removed */
+	struct cn_agree_member {
+		uint32_t id;
+		bool answered;
+		bool refused;
+		bool removed;
+	} member[CN_NODES_MAX];
 };
 
 /**
@@ -73,21 +85,29 @@ struct cn_agree {
  * @return nothing
  * @role any
  */
-void cn_agree_begin(struct cn_agree *a, const uint32_t *members, uint32_t n);
+void cn_agree_begin(struct cn_agree *a, uint32_t asker, const uint32_t *members, uint32_t n);
 
 /**
  * A member answers. An answer without a running question, from a stranger, or a second one has no
  * effect.
  *
+ * A member that the reload removes has no veto, and is not waited for. Its file no longer lists it,
+ * so it refuses, and the others would expect its vote for good. The asker's file says who is
+ * removed. If the asker refuses, it may be the removed node itself, and the others' files say it.
+ *
+ * @param node the sender
  * @return true: it counts
  * @role any
  */
-bool cn_agree_answer(struct cn_agree *a, uint32_t node, uint64_t round, bool refused);
+bool cn_agree_answer(struct cn_agree *a, uint32_t node, const struct cn_agree_msg *m);
 
-/** @return true once all members have answered. @role any */
+/** @return true once the asker and all members that stay have answered. @role any */
 bool cn_agree_complete(const struct cn_agree *a);
 
-/** @return the first member that has not answered; 0: none. @role any */
+/** @return whether this member has refused, and stays. @role any */
+bool cn_agree_is_veto(const struct cn_agree_member *m);
+
+/** @return the first member that is waited for; 0: none. @role any */
 uint32_t cn_agree_missing(const struct cn_agree *a);
 
 #endif

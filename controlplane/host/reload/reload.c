@@ -8,6 +8,7 @@
 
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_runtime.h"
+#include "controlplane/config/conf_digest.h"
 #include "controlplane/config/conf_reload.h"
 #include "controlplane/log/log.h"
 #include "ipc-shm/proto/codes.h"
@@ -89,7 +90,8 @@ static const char *reason(const struct cn_conf_diags *d, int rc)
 	return strerrordesc_np(-rc);
 }
 
-int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap)
+int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap, uint32_t *ret_removed,
+	uint32_t *ret_n_removed)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_reload r;
@@ -97,6 +99,14 @@ int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap)
 
 	(void)snprintf(ret_text, cap, "%s", rc == 0 ? "" : reason(&d, rc));
 	if (rc == 0) {
+		const struct cn_conf *old = c->conf.conf;
+
+		*ret_n_removed = 0;
+		for (size_t i = 0; i < old->n_nodes; i++) {
+			if (cn_conf_find_node(&r.conf, old->nodes[i].nodeid) == NULL) {
+				ret_removed[(*ret_n_removed)++] = old->nodes[i].nodeid;
+			}
+		}
 		cn_conf_reload_fini(&r);
 	}
 	cn_conf_diag_fini(&d);
@@ -263,6 +273,7 @@ static int renew(struct cn_reload *c)
 	(void)c->conf.keys->ops->del(
 		c->conf.keys, ERROR); /* corosync-cfgtool fails while it exists */
 	cn_resolver_keep(&c->resolver);
+	c->file_digest = cn_conf_digest_file(&r.written);
 	log_changes(&r.changes);
 	log_nodes(c->conf.conf, &r.conf);
 	log_links(c->conf.conf, &r.conf);
@@ -454,6 +465,7 @@ int cn_reload_init(struct cn_reload *c, const struct cn_reload_conf *conf)
 	int rc = 0;
 
 	c->conf = *conf;
+	c->file_digest = cn_conf_digest_file(conf->tree);
 	cn_resolver_init(&c->resolver, &conf->resolver);
 	for (size_t i = 0; rc == 0 && i < CN_ARRAY_LEN(sections); i++) {
 		struct cn_map_track t = {.key = sections[i],

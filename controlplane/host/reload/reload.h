@@ -10,6 +10,7 @@
 #include "controlplane/config/conf.h"
 #include "controlplane/engines/map.h"
 #include "controlplane/host/reload/resolver.h"
+#include "rings/base/limits.h"
 #include "rings/base/ratelimit.h"
 
 /** Most keys set at run time whose values are not used; older ones are forgotten. */
@@ -49,8 +50,10 @@ struct cn_reload_conf {
 struct cn_reload {
 	struct cn_reload_conf conf; /**< its conf and tree are those in effect */
 	struct cn_resolver resolver;
-	bool started;    /**< the planes exist: keys that are set take effect */
-	bool busy;       /**< keys are changing because of a reload */
+	uint64_t
+		file_digest; /**< cn_conf_digest_file() of the file that was last put into effect */
+	bool started;        /**< the planes exist: keys that are set take effect */
+	bool busy;           /**< keys are changing because of a reload */
 	bool log_is_old; /**< the log could not use its new settings: the next reload tries again */
 	struct cn_ratelimit key_log_limit; /**< of the lines about keys set at run time */
 	uint32_t n_refused;
@@ -79,11 +82,13 @@ void cn_reload_fini(struct cn_reload *c);
  * Reads the configuration file again, with the latest names, and checks whether it can be put into
  * effect.
  *
- * @param ret_text [cap] the first error, with file and line
+ * @param ret_text    [cap] the first error, with file and line
+ * @param ret_removed [CN_NODES_MAX] the nodes that a valid file no longer lists
  * @return 0; -EINVAL, -ENOMEM
  * @role control
  */
-CN_MUST_CHECK int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap);
+CN_MUST_CHECK int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap,
+	uint32_t *ret_removed, uint32_t *ret_n_removed);
 
 /** Reads the file and puts it into effect; see `reload` of struct cn_manage. @role control */
 void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64_t id);

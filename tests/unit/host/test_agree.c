@@ -22,6 +22,7 @@ static uint32_t make(const char *text)
 	struct cn_agree_msg m = {
 		.kind = CN_AGREE_ANSWER, .node = 2, .round = 0x1122334455667788u, .refused = 1};
 
+	memset(msg, 0, sizeof msg);
 	(void)strcpy(m.text, text);
 	return HEADER + cn_agree_encode(&m, msg + HEADER);
 }
@@ -95,33 +96,91 @@ static void agree_decode__text_for_a_terminal__made_printable(void **state)
 	assert_string_equal(m.text, "a.[2J..");
 }
 
+static void agree_decode__removed_nodes__the_same_unless_cut_off(void **state)
+{
+	struct cn_agree_msg m = {.kind = CN_AGREE_ANSWER, .n_removed = 2, .removed = {7, 9}};
+	uint32_t len = HEADER + cn_agree_encode(&m, msg + HEADER);
+	struct cn_agree_msg got;
+
+	(void)state;
+	assert_int_equal(cn_agree_decode(msg, len, false, &got), CN_OK);
+	assert_memory_equal(&got.n_removed, &m.n_removed, 3 * sizeof m.n_removed);
+	for (uint32_t n = HEADER + 25; n < len; n++) {
+		assert_int_equal(cn_agree_decode(msg, n, false, &got), CN_DROP_BODY);
+	}
+}
+
+/** @param removed a node that the answering one's file no longer lists; 0: none */
+static bool say(struct cn_agree *a, uint32_t node, uint64_t round, bool refused, uint32_t removed)
+{
+	return cn_agree_answer(a, node,
+		&(struct cn_agree_msg){.round = round,
+			.refused = refused,
+			.n_removed = removed != 0,
+			.removed = {removed}});
+}
+
+static uint32_t vetoes(const struct cn_agree *a)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < a->n_members; i++) {
+		n += cn_agree_is_veto(&a->member[i]);
+	}
+	return n;
+}
+
+static const uint32_t members[] = {1, 4, 9};
+
 static void agree_answer__of_all_members__complete(void **state)
 {
-	static const uint32_t members[] = {1, 4, 9};
 	struct cn_agree a = {0};
 
 	(void)state;
-	assert_false(cn_agree_answer(&a, 1, 0, false));
+	assert_false(say(&a, 1, 0, false, 0));
 	assert_false(cn_agree_complete(&a));
-	cn_agree_begin(&a, members, 3);
+	cn_agree_begin(&a, 1, members, 3);
 	assert_int_equal(a.round, 1);
 	assert_int_equal(cn_agree_missing(&a), 1);
-	assert_true(cn_agree_answer(&a, 1, 1, false));
-	assert_false(cn_agree_answer(&a, 1, 1, true)); /* twice */
-	assert_false(cn_agree_answer(&a, 2, 1, true)); /* a stranger */
-	assert_false(cn_agree_answer(&a, 4, 0, true)); /* of another round */
-	assert_true(cn_agree_answer(&a, 9, 1, false));
+	assert_true(say(&a, 1, 1, false, 0));
+	assert_false(say(&a, 1, 1, true, 0)); /* twice */
+	assert_false(say(&a, 2, 1, true, 0)); /* a stranger */
+	assert_false(say(&a, 4, 0, true, 0)); /* of another round */
+	assert_true(say(&a, 9, 1, false, 0));
 	assert_int_equal(cn_agree_missing(&a), 4);
 	assert_false(cn_agree_complete(&a));
-	assert_true(cn_agree_answer(&a, 4, 1, false));
+	assert_true(say(&a, 4, 1, false, 0));
 	assert_true(cn_agree_complete(&a));
 	assert_int_equal(cn_agree_missing(&a), 0);
-	assert_false(a.refused);
-	cn_agree_begin(&a, members, 1);
+	assert_int_equal(vetoes(&a), 0);
+	cn_agree_begin(&a, 1, members, 1);
 	assert_int_equal(a.round, 2);
-	assert_true(cn_agree_answer(&a, 1, 2, true));
+	assert_true(say(&a, 1, 2, true, 0));
 	assert_true(cn_agree_complete(&a));
-	assert_true(a.refused);
+	assert_int_equal(vetoes(&a), 1);
+}
+
+static void agree_answer__removed_member__no_veto_and_not_waited_for(void **state)
+{
+	struct cn_agree a = {0};
+
+	(void)state;
+	cn_agree_begin(&a, 1, members, 3);
+	assert_true(say(&a, 1, 1, false, 9) && say(&a, 4, 1, false, 0));
+	assert_true(cn_agree_complete(&a));
+	assert_true(say(&a, 9, 1, true, 0));
+	assert_int_equal(vetoes(&a), 0);
+	/* The asker is the one, and is waited for. */
+	cn_agree_begin(&a, 1, members, 3);
+	assert_true(say(&a, 4, 2, false, 1) && say(&a, 9, 2, false, 1));
+	assert_false(cn_agree_complete(&a));
+	assert_true(say(&a, 1, 2, true, 0));
+	assert_true(cn_agree_complete(&a));
+	assert_int_equal(vetoes(&a), 0);
+	/* The asker's file keeps node 9, whatever that of node 4 says. */
+	cn_agree_begin(&a, 1, members, 3);
+	assert_true(say(&a, 4, 3, false, 9) && say(&a, 9, 3, true, 0) && say(&a, 1, 3, false, 0));
+	assert_int_equal(vetoes(&a), 1);
 }
 
 int main(void)
@@ -132,6 +191,8 @@ int main(void)
 		cmocka_unit_test(agree_decode__cut_off_or_lying__dropped),
 		cmocka_unit_test(agree_decode__text_for_a_terminal__made_printable),
 		cmocka_unit_test(agree_answer__of_all_members__complete),
+		cmocka_unit_test(agree_decode__removed_nodes__the_same_unless_cut_off),
+		cmocka_unit_test(agree_answer__removed_member__no_veto_and_not_waited_for),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -248,7 +248,8 @@ static void look(const struct cn_resolver_request *w)
 
 	assert_int_equal(w->id, 9);
 	n_looked++;
-	looked = cn_reload_check(&c, text, sizeof text);
+	looked =
+		cn_reload_check(&c, text, sizeof text, (uint32_t[CN_NODES_MAX]){0}, &(uint32_t){0});
 }
 
 static void question(void)

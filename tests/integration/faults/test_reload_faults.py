@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Reloads beside a node that is being removed, switched off or unreachable, and what
+`coronet diagnose` says of a file that is not in effect."""
+
+import contextlib
+import os
+import subprocess
+import time
+
+import harness  # noqa: F401
+import netns
+import vsrun
+from checks import expect
+
+VOTES = "quorum {\n\tprovider: corosync_votequorum\n}\n"
+# Longer than the 10 s in which a member has to check its file.
+PATIENT = {"token": 10000, "patience": "corosync"}
+STALE = "is not in effect"
+
+
+class Ring(netns.Cluster):
+    """Nodes with votequorum, and their administrator's commands."""
+
+    def __init__(self, args, n, transport="udpu", totem=None):
+        kind = netns.Coronet.of_build(args.build)
+        super().__init__(dict.fromkeys(range(1, n + 1), kind), transport=transport, totem=totem,
+                         extra=VOTES)
+        self.form = transport, totem
+        self.coronet = os.path.join(os.path.abspath(args.build), "apps", "coronet", "coronet")
+
+    def write(self, ids, listed, more=""):
+        """Gives the nodes `ids` files that list only the nodes `listed`, and end with `more`."""
+        for i in ids:
+            self.set_conf(i, netns.conf_text({n: self.nodes[n].addr for n in listed}, *self.form,
+                                             {"state_dir": self.nodes[i].state_dir}, VOTES) + more)
+
+    def tool(self, node, *argv):
+        """Runs one of Corosync's tools."""
+        return self.run(node, argv, env=self.nodes[node].kind.load_env(), check=False)
+
+    def reload(self, node):
+        """Whether a reload of all nodes succeeds for its caller."""
+        return self.tool(node, "corosync-cfgtool", "-R").returncode == 0
+
+    def wait_expected(self, votes, *ids):
+        """Waits until these nodes expect so many votes."""
+        def seen():
+            return [self.tool(i, "corosync-cmapctl", "-g", "runtime.coronet.votes.expected")
+                    .stdout.split()[-1:] for i in ids]
+        vsrun.wait_for(lambda: seen() == [[str(votes)]] * len(ids), 20,
+                       lambda: f"expected votes are {seen()}, not {votes}")
+
+    def wait_diagnosis(self, node, stale):
+        """Waits until diagnose names the node's file, or does not; returns what it says."""
+        def said():
+            return self.run(node, [self.coronet, "diagnose"], check=False).stdout
+        vsrun.wait_for(lambda: (f"{self.nodes[node].conf} {STALE}" in said()) == stale, 10,
+                       lambda: f"diagnose on node {node} says:\n{said()}")
+        return said()
+
+
+@contextlib.contextmanager
+def formed(*args, **kw):
+    """A Ring whose nodes are all members."""
+    with Ring(*args, **kw) as c:
+        c.start()
+        c.wait_ring(list(c.nodes))
+        c.wait_expected(len(c.nodes), *c.nodes)
+        yield c
+
+
+def removed(args, transport, own_file, caller=1):
+    """Node 4 runs while one reload removes it. Whatever its own file says, three votes are expected
+    from then on, so two nodes have quorum."""
+    with formed(args, 4, transport, {"token": 1000}) as c:
+        c.write((1, 2, 3, 4) if own_file == "same" else (1, 2, 3), listed=(1, 2, 3))
+        if own_file == "empty":
+            c.set_conf(4, "")
+        expect(c.reload(caller) == (caller != 4), f"the wrong result:\n{c.log_text(caller)}")
+        c.wait_ring([1, 2, 3])
+        c.wait_expected(3, 1, 2, 3)
+        c.wait_diagnosis(1, False)
+        c.wait_diagnosis(4, own_file != "old")
+        c.kill(4)
+        c.stop(3)
+        c.wait_ring([1, 2])
+        vsrun.wait_for(lambda: c.tool(1, "corosync-quorumtool", "-s").returncode == 0, 20,
+                       "two of three nodes have no quorum")
+    return "two of three have quorum"
+
+
+def stays(args):
+    """A node that the others' files list keeps its veto, also if its own file leaves it out."""
+    with formed(args, 3) as c:
+        c.wait_diagnosis(1, False)
+        whole = (1, 2, 3)
+        c.write((1, 2), whole, "# a comment\n")
+        c.wait_diagnosis(1, False)
+        c.write((1, 2), whole, "logging {\n\tdebug: on\n}\n")
+        c.write((3,), listed=(1, 2))
+        for caller in (1, 3):
+            expect(not c.reload(caller), "reloaded although node 3 cannot use its file")
+            c.wait_log(caller, "invalid configuration on node 3")
+        expect("Configuration reloaded" not in c.log_text(2), "node 2 has reloaded")
+        c.wait_diagnosis(2, True)
+        vsrun.wait_for(lambda: "node 3: " in c.wait_diagnosis(1, True), 10, "no reason is given")
+        c.write((2,), whole)
+        c.wait_diagnosis(2, False)
+        c.write((3,), whole)
+        expect(c.reload(1), "good files are refused")
+        c.wait_diagnosis(1, False)
+    return "refused, named, and taken"
+
+
+def switched_off(args):
+    """The ring waits for a silent host for longer than a member may take to answer."""
+    with formed(args, 3, totem=PATIENT) as c:
+        c.partition([1, 2])
+        c.write((1, 2), listed=(1, 2))
+        expect(c.reload(1), f"refused:\n{c.log_text(1)}")
+        c.wait_expected(2, 1, 2)
+    return "waited, and reloaded"
+
+
+def interrupted(args, pause):
+    """A member is away for 12 s, which is within the ring's patience."""
+    with formed(args, 3, totem={**PATIENT, "token": 20000}) as c:
+        if pause:
+            c.pause(3)
+        else:
+            c.partition([1, 2])
+        caller = c.popen(1, ["corosync-cfgtool", "-R"], env=c.nodes[1].kind.load_env(),
+                         stdout=subprocess.DEVNULL)
+        time.sleep(12)
+        c.resume(3)
+        c.merge()
+        expect(caller.wait(90) == 0, f"refused:\n{c.log_text(1)}")
+        c.wait_log(3, "Configuration reloaded")
+    return "waited, and reloaded"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [
+        ("removed, knet", lambda a: removed(a, "knet", "same")),
+        ("removed, udpu", lambda a: removed(a, "udpu", "same")),
+        ("removed, with an empty file", lambda a: removed(a, "knet", "empty")),
+        ("removed, with its old file", lambda a: removed(a, "knet", "old")),
+        ("removed by its own reload", lambda a: removed(a, "knet", "same", caller=4)),
+        ("a node that stays has a veto", stays),
+        ("switched off", switched_off),
+        ("cut off for a while", lambda a: interrupted(a, False)),
+        ("paused for a while", lambda a: interrupted(a, True))])
+
+
+if __name__ == "__main__":
+    main()

@@ -178,7 +178,7 @@ struct cn_transport_ops {
 	enum cn_link_state (*check)(struct cn_transport *t, bool rebuild);
 
 	/** Nodes found to be gone since the last call, by a connection's end. NULL: it never
-	 * knows. With conf.detector, only if the node itself has ended it, or our port is down.
+	 * knows. With conf.detector, only if the node itself has ended it, and has no watcher.
 	 * @return how many, at most max. @role data */
 	uint32_t (*lost)(struct cn_transport *t, uint32_t *ret, uint32_t max);
 

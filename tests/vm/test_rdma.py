@@ -5,6 +5,7 @@ and back, a link down and up. --full adds data over connections, each idle strat
 and a partition. Clients get the configuration without a killed node with no timeout waited for.
 The kernel has nothing left of a daemon that has ended, killed or not. A node whose datagrams the
 device has stopped is heard again. Durable replicas stream long writes with AES-GCM through a kill.
+A node whose address or port fails for a moment stays a member.
 
 With --full, a node's address is taken away and comes back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
@@ -41,8 +42,8 @@ HOP_TURNS = 25
 
 
 def kill(g, r, node, before):
-    """SIGKILL, to the ring of the others at their clients; how long that took [ms]. The end of its
-    connections tells the others, so they wait for no timeout. Then the node comes back."""
+    """SIGKILL, to the ring of the others at their clients; how long that took [ms]. Its watcher
+    tells the others, so they wait for no timeout. Then the node comes back."""
     others = [i for i in NODES if i != node]
     dead = r.daemons[node]
     timeouts = [r.timeouts(i) for i in others]
@@ -396,6 +397,47 @@ def outage(g, build):
     ended_well(r)
 
 
+def local_faults(g, build, patience):
+    """Node 3 loses its address for a second, reopens its port for a smaller MTU, and has that port
+    go down and up. All of it is within the patience, so no node leaves or is called crashed."""
+    def readdress():
+        address_of_3 = [f"{address(3)}/24", "dev", "e2"]
+        g.run(["ip", "addr", "del"] + address_of_3)
+        time.sleep(1)
+        g.run(["ip", "addr", "add"] + address_of_3)
+        g.run(["ip", "route", "flush", "table", "102"])
+        g.run(["vmctl", "node", "2", "up"])  # with its routes
+
+    def shrink():
+        g.run(["ip", "link", "set", "e2", "mtu", "1500"])
+        g.run(["ip", "addr", "add", "10.9.1.1/32", "dev", "e2"])  # a port event
+        g.run(["ip", "addr", "del", "10.9.1.1/32", "dev", "e2"])
+
+    def reset():
+        g.run(["vmctl", "node", "2", "down"])
+        time.sleep(2)
+        g.run(["vmctl", "node", "2", "up"])
+
+    g.run(["ip", "link", "set", "e2", "mtu", "2200"])
+    r = WithVotes(g, build, "auto", "block", f"local-{patience}", patience=patience, token=60000)
+    for i in NODES:
+        r.start(i)
+    r.form()
+    for fault, counter in ((readdress, "reopened"), (shrink, "reopened"), (reset, "port_changes")):
+        before = r.stat(3, counter)
+        fault()
+        deadline = time.monotonic() + 60
+        while r.stat(3, counter) == before:
+            if time.monotonic() > deadline:
+                raise Failed(f"{fault.__name__}: node 3 notices nothing:\n{r.story(3)}")
+        r.form()
+        if any(re.search("Members left|crashed", r.daemons[i].text) for i in NODES):
+            raise Failed(f"{fault.__name__}: a living node has left, or is called crashed:\n"
+                         + "".join(r.daemons[i].text[-1500:] for i in NODES))
+    r.stop()
+    ended_well(r)
+
+
 def microseconds(times):
     """Their median and all of them, as text."""
     return f"{statistics.median(times):.0f} us (each: {', '.join(f'{t:.0f}' for t in times)})"
@@ -453,7 +495,9 @@ def main():
                ("outage", lambda: outage(g, args.build))] * args.full
             + rdma_streams.parts(g, args)
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
-               for data in ("multicast", "rc") if args.full])
+               for data in ("multicast", "rc") if args.full]
+            + [(f"local faults, {patience}", lambda p=patience: local_faults(g, args.build, p))
+               for patience in ("short", "corosync")[:1 + args.full]])
 
 
 if __name__ == "__main__":

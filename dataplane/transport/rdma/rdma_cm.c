@@ -34,8 +34,9 @@
 #define ASKS_AT_LAST CN_SEC(1)
 /** Longer than a port takes to report that it is down after it has lost its routes. */
 #define GOODBYE_WAIT CN_MS(50)
-/** With a failure detector, the goodbye of a failed connection waits so long. The peer would take
- * it for our end, while we keep our ring. By then it has replaced the connection or lost it too. */
+/** With a failure detector, the goodbye of a failed connection waits so long. A peer of release
+ * 0.6.0 or older would take it for our end, while we keep our ring. By then it has replaced the
+ * connection or lost it too. */
 #define FAILED_WAIT CN_SEC(60)
 #define BACKLOG     64
 
@@ -174,7 +175,7 @@ void cn_rdma_cm_hang_up(struct cn_rdma_cm *m, cn_ns now)
 {
 	for (uint32_t i = 0; i < m->n_conns; i++) {
 		while (m->conn[i].link != NULL) {
-			link_over(m, m->conn[i].link, CN_RDMA_NOTE_CLOSED, now);
+			cn_rdma_cm_link_end(m, m->conn[i].link, now);
 		}
 	}
 }
@@ -379,6 +380,17 @@ static void asked(
 
 /* Events. */
 
+/**
+ * Whether a peer's disconnect is taken for the end of its daemon. A living node disconnects too,
+ * when it reopens its port or its kernel removes the device, and would be dropped as crashed. So
+ * the disconnect counts only for a peer that may have no watcher to report its end. It never counts
+ * on iWARP, where it may be a firewall's TCP reset, nor with a key, because it has no tag.
+ */
+static bool is_peers_end(const struct cn_rdma_cm *m, const struct cn_rdma_link *l)
+{
+	return !l->watched && !m->port->iwarp && !cn_rdma_auth_required(m->t);
+}
+
 static void link_event(
 	struct cn_rdma_cm *m, struct cn_rdma_link *l, const struct rdma_cm_event *ev, cn_ns now)
 {
@@ -416,16 +428,11 @@ static void link_event(
 		link_failed(m, l, now);
 		break;
 	case RDMA_CM_EVENT_DISCONNECTED:
-		/* On iWARP it may be a TCP reset, which a firewall sends for a node that lives.
-		 * And it has no tag, so with a key it proves nothing. */
-		link_over(m, l,
-			m->port->iwarp || cn_rdma_auth_required(m->t) ? CN_RDMA_NOTE_LOST
-								      : CN_RDMA_NOTE_CLOSED,
-			now);
+		link_over(m, l, is_peers_end(m, l) ? CN_RDMA_NOTE_CLOSED : CN_RDMA_NOTE_LOST, now);
 		break;
 	case RDMA_CM_EVENT_DEVICE_REMOVAL:
 	case RDMA_CM_EVENT_ADDR_CHANGE:
-		link_over(m, l, CN_RDMA_NOTE_CLOSED, now);
+		cn_rdma_cm_link_end(m, l, now); /* our own device says nothing about the peer */
 		break;
 	default:
 		break; /* not of a link, or irrelevant */

@@ -14,6 +14,9 @@
 #define CN_RDMA_HELLO_DIRECT 2u
 /** The sender accepts a bulk connection (rdma_bulk.h). */
 #define CN_RDMA_HELLO_BULK 4u
+/** The sender's disconnect is no evidence of its end, which its watcher reports. Releases up to
+ * 0.6.0 lack this flag. */
+#define CN_RDMA_HELLO_WATCHED 8u
 /** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
 #define CN_RDMA_HELLO_ELEM_MIN 1024u
 

@@ -2,8 +2,9 @@
 /*
  * Connections as the poll thread sees them: announced by the manager, found by their work requests
  * and queue pairs, and taken down in steps, so that nothing is freed while the device may still
- * touch it. A node that disconnects is suspected to be gone; without a failure detector, so is one
- * whose connection fails. With a key neither is, because a connection's end has no tag.
+ * touch it. A node without a watcher that disconnects is suspected to be gone; without a failure
+ * detector, so is one whose connection fails. With a key neither is, because a connection's end has
+ * no tag.
  *
  * Taking down: STOP to the manager, which stops the queue pair and answers STOPPED; everything that
  * was received is read; CLOSE, answered by GONE; what was held is given back; FREE.

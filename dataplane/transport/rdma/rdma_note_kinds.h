@@ -17,7 +17,7 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_KNOWN,    /**< link p may receive */
 	CN_RDMA_NOTE_UP,       /**< link p may send */
 	CN_RDMA_NOTE_LOST,     /**< link p has ended */
-	CN_RDMA_NOTE_CLOSED,   /**< link p has ended: its peer disconnected, or our port goes */
+	CN_RDMA_NOTE_CLOSED,   /**< link p has ended, and so has its peer's daemon */
 	CN_RDMA_NOTE_REPLACED, /**< link p has ended because its peer, which is alive, asks for a
 				  new one */
 	CN_RDMA_NOTE_STOPPED,  /**< link p's queue pair is stopped */

@@ -204,6 +204,7 @@ struct cn_rdma_link {
 	bool drained;      /**< the device has reported its last receive */
 	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
 	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */
+	bool watched;      /**< CN_RDMA_HELLO_WATCHED */
 	bool one_packet;   /**< it does not, and the path's is too large: pieces fit one packet */
 	uint32_t peer_qpn; /**< of a bulk connection */
 	struct cn_rdma_bulk_attempts attempts;

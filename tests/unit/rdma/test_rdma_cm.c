@@ -137,7 +137,7 @@ static void connect__ended_by_the_peer__suspected_at_once_and_again_later(void *
 }
 
 /** The node whose retries ran out keeps its ring, so its peer must not take it for ended either. */
-static void connect__with_a_detector__only_a_disconnect_is_reported(void **state)
+static void connect__with_a_detector__only_an_unwatched_peers_disconnect_counts(void **state)
 {
 	(void)state;
 	bed_detector = true;
@@ -152,6 +152,12 @@ static void connect__with_a_detector__only_a_disconnect_is_reported(void **state
 		assert_int_equal(bed_connected(1) + bed_connected(2), 2);
 		assert_int_equal(bed[0].n_lost + bed[1].n_lost, 0);
 	}
+	bed_kill(2);
+	bed_turn(3);
+	assert_int_equal(bed[0].n_lost, 0);
+	bed_detector = false; /* its hello is that of release 0.6.0 */
+	assert_int_equal(bed_open(2, 2), 0);
+	bed_turn(3000);
 	bed_kill(2);
 	bed_turn(3);
 	assert_int_equal(bed[0].n_lost, 1);
@@ -714,7 +720,7 @@ int main(void)
 		CASE(connect__confirmation_lost__up_with_the_first_message),
 		CASE(connect__ended_by_the_peer__suspected_at_once_and_again_later),
 		CASE(connect__partition__datagrams_first_and_again_connected),
-		CASE(connect__with_a_detector__only_a_disconnect_is_reported),
+		CASE(connect__with_a_detector__only_an_unwatched_peers_disconnect_counts),
 		CASE(connect__never__membership_packets_by_datagram),
 		CASE(connect__fails_at_its_end__addresses_known),
 		CASE(connect__all__no_group_with_data_by_connections),

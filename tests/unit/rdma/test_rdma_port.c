@@ -45,6 +45,21 @@ static void port__down_with_a_detector__no_peer_is_taken_for_dead(void **state)
 	assert_int_equal(bed[0].n_lost, 0);
 }
 
+/** Reopening the port disconnects the peers, which is the end of no node. */
+static void port__reopened_with_a_detector__nobody_is_taken_for_dead(void **state)
+{
+	(void)state;
+	bed_detector = true;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	fabric_async(0, IBV_EVENT_CQ_ERR);
+	bed_turn(2000);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 1);
+	for (uint32_t node = 1; node <= 3; node++) {
+		assert_int_equal(bed[node - 1].n_lost, 0);
+		assert_int_equal(bed_connected(node), 2);
+	}
+}
+
 static void port__down__peers_suspected_at_once(void **state)
 {
 	(void)state;
@@ -713,6 +728,7 @@ int main(void)
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		CASE(port__down_with_a_detector__no_peer_is_taken_for_dead),
+		CASE(port__reopened_with_a_detector__nobody_is_taken_for_dead),
 		CASE(port__down__peers_suspected_at_once),
 		CASE(port__queue_is_over__peers_told_and_opened_again),
 		CASE(port__device_is_gone__looked_for_now_and_then),

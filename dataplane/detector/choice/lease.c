@@ -6,6 +6,7 @@
 #include "dataplane/detector/choice/lease.h"
 
 #include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/choice/lease_compat.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
@@ -34,11 +35,14 @@ static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other,
 
 /* The holder. */
 
-/** @return for how long a node waits for the holder of its lease, at least */
-static cn_ns sure_grant(const struct cn_detector *d, uint32_t idx, cn_ns patience)
+static void move_hold(struct cn_lease *lease, enum cn_hold_event event)
 {
-	return d->node[idx].head.grants_patience ? patience
-						 : cn_ns_min(patience, d->conf.short_patience_ns);
+	lease->hold = cn_lease_table_hold(lease->hold, event);
+}
+
+static void move_standing(struct cn_detector *d, enum cn_standing_event event)
+{
+	d->standing = cn_lease_table_standing(d->standing, event);
 }
 
 /** An outsider may have less patience than our ring. */
@@ -60,39 +64,19 @@ static cn_ns asks_at(const struct cn_detector *d, uint32_t idx)
 	return d->node[idx].lease.renewed_at + length - length / 2 - cn_detector_tick(d);
 }
 
-/** @return when the first of the members may give us up. A path is left out once the ring has
- * outlasted its silence. */
-static cn_ns first_loss_at(const struct cn_detector *d, cn_ns now)
-{
-	cn_ns first = CN_NEVER;
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_ns renewed_at = d->node[i].lease.renewed_at;
-		cn_ns at = renewed_at + d->conf.interval_ns + d->silence_ns;
-
-		if (i != d->me && d->node[i].member &&
-			(renewed_at == 0 || now < at + d->conf.short_patience_ns)) {
-			first = cn_ns_min(first, renewed_at != 0 ? at : 0);
-		}
-	}
-	return first;
-}
-
-/** SHORT_GRANT: release 0.5.0 waits for the short patience only, once a member has given us up.
- * @return the end of a lease that is renewed now */
+/** @return the end of a lease that is renewed now, less the tick that its heartbeat may have taken
+ */
 static cn_ns renewed_until(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
-	cn_ns longest = longest_lease(d, idx);
-	cn_ns sure = sure_grant(d, idx, longest);
-	cn_ns until = now + longest;
-
-	if (sure < longest && !CN_MUTANT(short_grant_held_long)) {
-		until = cn_ns_min(until, CN_MAX(now + sure, first_loss_at(d, now)));
-	}
-	return until - cn_detector_tick(d);
+	return cn_lease_compat_end(d, idx, longest_lease(d, idx), now) - cn_detector_tick(d);
 }
 
-/* SHORTENING */
+/*
+ * SHORTENING. A lease is no longer than the patience of its grantor, of any member and of any
+ * proposed node, and the running leases follow when that limit falls. A ring with an impatient node
+ * gives a member up sooner. A holder that kept a long lease from before would have quorum beside
+ * the ring that has gone on without it.
+ */
 void cn_lease_follow_patience(struct cn_detector *d, cn_ns now)
 {
 	cn_ns before = d->lease_ns;
@@ -107,8 +91,12 @@ void cn_lease_follow_patience(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/** CROSSING: ignores agreements that the peer sent before it saw our waiver. Assumes a round trip
- * below a tick; our own next heartbeat shows that the receive queue has been read since. */
+/**
+ * CROSSING. An agreement ends a waiver only if we have sent a heartbeat at least a tick after the
+ * waiver. A round trip is shorter than that, and our own heartbeat shows that the receive queue has
+ * been read since. An earlier agreement may have left before the peer saw the waiver. We would then
+ * count a lease for which the peer no longer waits.
+ */
 static bool ends_waiver(const struct cn_detector *d, uint32_t idx)
 {
 	return cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
@@ -134,8 +122,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	struct cn_lease *lease = &d->node[idx].lease;
 	bool overdue =
 		cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews);
-	bool claimed =
-		lease->hold == CN_HOLD_UNCLAIMED && counts_on(d, d->me, idx, d->node[idx].member);
+	enum cn_hold before = lease->hold;
 
 	/* A node that has outvoted us renews nothing, and that says nothing against its path. */
 	if (overdue && d->rule.quorate &&
@@ -148,20 +135,32 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) || overdue) {
 		return;
 	}
-	if (lease->held_until <= now || lease->hold == CN_HOLD_WAIVED || claimed) {
+	if (counts_on(d, d->me, idx, d->node[idx].member)) {
+		move_hold(lease, CN_HOLD_ON_CLAIM);
+	}
+	if (lease->held_until <= now || before == CN_HOLD_WAIVED || lease->hold != before) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
 	if (lease->unanswered) {
 		lease->unanswered = false;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
-	lease->hold = claimed || ends_waiver(d, idx) ? CN_HOLD_COUNTED : lease->hold;
+	if (ends_waiver(d, idx)) {
+		move_hold(lease, CN_HOLD_ON_AGREEMENT);
+	}
 	lease->renewed_at = now;
 	lease->held_until = CN_MAX(lease->held_until, renewed_until(d, idx, now));
 }
 
-/* RUNNING_TIME: a pause is no evidence against the peers. A patient lease survives a short pause
- * without this credit, and with it many short pauses would delay a cut-off node's sbd. */
+/*
+ * RUNNING_TIME. A lease ages only while its holder runs, because our own pause is no evidence
+ * against the peers. A node that resumes would otherwise lose quorum at once, even if all hosts had
+ * stood still together. The lease is moved by the pause and does not begin afresh, or a cut-off
+ * node that pauses often would keep its quorum without end.
+ *
+ * A patient lease survives a short pause by itself and gets no credit for it, since many such
+ * credits would delay the sbd of a node that is cut off.
+ */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
 	if (pause <= d->conf.token_ns && d->lease_ns > d->conf.short_patience_ns &&
@@ -283,24 +282,31 @@ void cn_lease_sending(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/** Not if the outsider has had quorum in a later ring than ours. Release 0.3.0 then still renews.
+/**
+ * Tells a peer's `hold` whether we count on that peer.
+ *
+ * WAIVER. Once we have stopped counting on a member, its lease counts again only when both have
+ * agreed on a ring. The grantor stops waiting when it hears that we do not count on it, and may
+ * never hear that we do again. If we took the lease back by ourselves, it would back our quorum
+ * while the grantor forms another.
+ *
+ * CLAIM. The lease of an outsider, or of a member that has given way, counts from the first renewal
+ * after we have begun to count on that node. It cannot wait for an agreement, because it has to
+ * bridge the time until all agree. An older renewal may come from a grantor that has since gone on
+ * without waiting, as it did not know that we count on it.
  */
-static bool may_back_from_outside(const struct cn_detector *d, const struct cn_detector_node *node)
+static void update_hold(struct cn_detector *d, struct cn_detector_node *node, bool wanted)
 {
-	return (node->head.quorum_seq <= d->node[d->me].head.ring.seq ||
-		       CN_MUTANT(outvoter_backs)) &&
-	       !CN_MUTANT(outsider_unleased);
-}
-
-/** WAIVER: a grantor stops waiting when it hears that we do not count on it, and may never hear
- * that we do again. CLAIM: an outsider's lease must bridge the time until all agree, so it counts
- * from its next renewal. */
-static enum cn_hold returned_as(const struct cn_detector *d, const struct cn_detector_node *node)
-{
-	if (node->member && (!cn_detector_gave_way(d, node) || CN_MUTANT(leaver_stays_waived))) {
-		return CN_HOLD_WAIVED;
+	if (!node->member) {
+		move_hold(&node->lease,
+			wanted ? CN_HOLD_ON_OUTSIDER_WANTED : CN_HOLD_ON_OUTSIDER_DROPPED);
+	} else if (cn_detector_gave_way(d, node) && !CN_MUTANT(leaver_stays_waived)) {
+		move_hold(&node->lease,
+			wanted ? CN_HOLD_ON_LEAVER_WANTED : CN_HOLD_ON_LEAVER_DROPPED);
+	} else {
+		move_hold(&node->lease,
+			wanted ? CN_HOLD_ON_MEMBER_WANTED : CN_HOLD_ON_MEMBER_DROPPED);
 	}
-	return CN_HOLD_UNCLAIMED;
 }
 
 /** @return this node, and the peers whose leases count */
@@ -312,15 +318,13 @@ static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 		struct cn_detector_node *node = &d->node[i];
 		bool wanted = counts_on(d, d->me, i, node->member);
 
-		if (!wanted || node->lease.hold == CN_HOLD_WAIVED) {
-			node->lease.hold = returned_as(d, node);
-		}
-		cn_assert(node->member || node->lease.hold != CN_HOLD_WAIVED);
+		update_hold(d, node, wanted);
 		cn_node_set_put(&backers, i,
 			wanted && counts_on(d, i, d->me, node->member) &&
 				node->lease.hold == CN_HOLD_COUNTED &&
 				now < node->lease.held_until &&
-				(node->member || may_back_from_outside(d, node)));
+				(node->member || (cn_lease_compat_may_back(d, node) &&
+							 !CN_MUTANT(outsider_unleased))));
 	}
 	cn_node_set_put(&backers, d->me, true);
 	return backers;
@@ -345,8 +349,15 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/* WITHDRAWAL. An installed ring without the votes ends the backing too: a further change could keep
- * votequorum from noticing that ring. */
+/*
+ * WITHDRAWAL. A node whose leases have not added up to a quorum for the grace period accepts
+ * nobody. It then forms a ring of its own, which is the only way to make votequorum give the quorum
+ * up. Without this rule, a node that still hears some member would wait for it, and report quorum
+ * beside the ring that has left it out.
+ *
+ * An installed ring without the votes ends the backing too, because a further change could keep
+ * votequorum from noticing that ring.
+ */
 void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set backers = count_leases(d, now);
@@ -361,16 +372,16 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	if (!d->rule.quorate || !leases_apply(d) || backed || CN_MUTANT(never_withdraws)) {
-		d->standing = CN_STANDING_BACKED;
-	} else if (d->standing == CN_STANDING_BACKED) {
-		d->standing = CN_STANDING_UNBACKED;
-		d->unbacked_at = now;
+		move_standing(d, CN_STANDING_ON_ENOUGH);
+	} else {
+		d->unbacked_at = d->standing == CN_STANDING_BACKED ? now : d->unbacked_at;
+		move_standing(d, CN_STANDING_ON_TOO_FEW);
 	}
 	if (d->standing == CN_STANDING_UNBACKED &&
 		cn_detector_awaits(d, d->unbacked_at + grace(d), now)) {
 		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
 	} else if (d->standing == CN_STANDING_UNBACKED) {
-		d->standing = CN_STANDING_WITHDRAWN;
+		move_standing(d, CN_STANDING_ON_GRACE_OVER);
 		d->withdrawn_at = d->unbacked_at + grace(d);
 		d->stats.withdrawn++;
 	}
@@ -386,19 +397,26 @@ bool cn_lease_is_left_behind(const struct cn_detector_node *node)
 	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
 }
 
-/** OUTVOTING: has a ring of ours had quorum without the peer, which has quorum from an earlier one?
- * Release 0.3.0 does not say the latter, but a peer that is left behind must be taken to. */
+/**
+ * OUTVOTING. Once a ring of ours has had quorum without a peer whose quorum is from an earlier
+ * ring, we renew that peer's lease no more. We may have formed our ring without waiting, as after a
+ * restart. Our heartbeats would then keep the old quorum alive beside ours.
+ */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
 	if (cn_lease_is_left_behind(node)) {
-		return d->rule.quorate ||
-		       (node->left_seq < node->outvoted_seq && !CN_MUTANT(outvoted_renewed));
+		return cn_lease_compat_is_outvoted(d, node);
 	}
 	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq &&
 	       !CN_MUTANT(stranger_renewed) && !CN_MUTANT(outvoter_backs);
 }
 
-/* FRESHNESS */
+/*
+ * FRESHNESS. Our heartbeat renews a lease only if we have heard its holder within an interval and a
+ * tick. The holder counts from the arrival of our heartbeat, but we wait from the arrival of its
+ * last one. On a path that works in one direction only, the two ends would otherwise drift apart by
+ * a whole patience.
+ */
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	return now <= d->node[idx].heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
@@ -415,7 +433,7 @@ void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 			d->node[i].hold_down.failed && minority && !cn_node_set_has(members, i);
 		if (d->node[i].member && !cn_node_set_has(members, i)) {
 			d->node[i].left_seq = d->node[d->me].head.ring.seq;
-			d->node[i].lease.hold = CN_HOLD_UNCLAIMED;
+			move_hold(&d->node[i].lease, CN_HOLD_ON_RING_WITHOUT);
 		}
 	}
 }
@@ -436,9 +454,23 @@ bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
 	       !is_outvoted(d, node);
 }
 
-/* WAITING. OLD_MEMBERS: a lease outlasts the ring in which it was granted.
- * LOST_CLAIM: an undecided outsider with quorum may begin to count its lease, and we may not hear
- * that. */
+/*
+ * WAITING. We propose no ring without a holder that counts on us, until its lease has ended. That
+ * is one patience after its last heartbeat under the grant. A holder that is cut off in steps still
+ * relies on us, and our new quorum would begin up to a patience before its old one ends.
+ *
+ * MEMBERS_ONLY. The grant has the patience of our present members (cn_timeouts_silence()). A node
+ * that we merely propose does not shorten it. The holder need not know of that node, and would go
+ * on counting the long lease after we have stopped waiting.
+ *
+ * OLD_MEMBERS. A lease outlasts the ring in which it was granted, so a holder that has installed no
+ * newer ring is treated as a member. Otherwise we could form a ring of our own, for which we need
+ * not wait, and go from there to a quorum while the holder still counts on us.
+ *
+ * LOST_CLAIM. We also wait for an outsider that has quorum, hears us and is undecided. It may begin
+ * to count our lease at any moment, and the heartbeat that says so may be lost. We would then form
+ * a quorum while we back another.
+ */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
 	struct cn_node_set *ret_holders)
 {
@@ -455,8 +487,8 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
 			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
-			lease->granted_until =
-				d->node[i].heartbeat_at + sure_grant(d, d->me, d->silence_ns);
+			lease->granted_until = d->node[i].heartbeat_at +
+					       cn_lease_compat_grant(d, d->me, d->silence_ns);
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
 		cn_node_set_put(ret_holders, i,

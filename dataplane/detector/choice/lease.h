@@ -5,7 +5,10 @@
  *
  * The invariant: a node reports quorum only while the leases that it counts add up to one, and a
  * lease ends at most an interval after its grantor has installed a quorum without the holder.
- * Any two quorums share a node, so the old side gives way. The names in lease.c are the model's.
+ * Any two quorums share a node, so the old side gives way.
+ *
+ * lease.c has the rules, under the names that they have in the model. lease_table.c has the
+ * holder's transitions, and lease_compat.c the rules for older releases.
  *
  * A lease lasts as long as the ring keeps a silent member (timeouts.h). So no running node loses
  * quorum in an outage that would not cost it its members.
@@ -15,30 +18,17 @@
 #ifndef CN_LEASE_H
 #define CN_LEASE_H
 
+#include "dataplane/detector/choice/lease_table.h"
 #include "dataplane/detector/node_set.h"
 #include "rings/base/time.h"
 
 struct cn_detector;
 struct cn_detector_node;
 
-/** Whether leases back this node's quorum. */
-enum cn_standing {
-	CN_STANDING_BACKED,   /**< they do, or it has no quorum */
-	CN_STANDING_UNBACKED, /**< for less than the grace period, in which others may answer */
-	CN_STANDING_WITHDRAWN /**< it accepts nobody for a tick, and until it has lost quorum */
-};
-
 /** A peer's lease from this node. */
 enum cn_grant {
 	CN_GRANT_CLOSED, /**< we do not count on the peer; its lease ends at `granted_until` */
 	CN_GRANT_OPEN    /**< each heartbeat of the peer moves `granted_until` */
-};
-
-/** This node's lease from a peer. */
-enum cn_hold {
-	CN_HOLD_COUNTED,   /**< until `held_until`, while both count on each other */
-	CN_HOLD_UNCLAIMED, /**< the outsider may not know that we count on it */
-	CN_HOLD_WAIVED     /**< the member may believe that we have returned the lease */
 };
 
 /** Between this node and a peer. All zero: there is none either way. */

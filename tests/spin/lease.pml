@@ -15,16 +15,25 @@
  *   SLOW      a round trip takes up to half an interval more
  *   OUTSIDER  the grantor is no member of the old ring, or has given way
  *   MIXED     a node with a shorter patience may be proposed, or join the ring of the two
+ *   OLD       the grantor is of release 0.5.0, and a third member may stop hearing the holder
  *
  * The one assertion: the holder reports quorum only within BOUND of running time since the grantor's.
  */
 
 #define GRACE    1
 #define INTERVAL (2 * GRACE)
+#ifdef OLD
+#define TIMEOUT  8 /* the two patiences must differ by more than an interval */
+#else
 #define TIMEOUT  6
+#endif
 #define SHORTER  4
 
+#ifdef OLD
+#define SHORT_BOUND  (2 * INTERVAL + GRACE)
+#else
 #define SHORT_BOUND  (INTERVAL + GRACE)
+#endif
 #define LONG_BOUND   (TIMEOUT + SHORT_BOUND)
 #define BOUND        (excepted -> LONG_BOUND : SHORT_BOUND)
 
@@ -41,12 +50,14 @@
 #define CLAIM            10
 #define LOST_CLAIM       11
 #define MEMBERS_ONLY     12
+#define SHORT_GRANT      13
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
 #define RULE(name) (WITHOUT != name)
 
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
+#define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define LESS(t)   ((t) > 0 -> (t) - 1 : 0)
 
 /* A node's stance on the other: it has decided on a ring without that one, is undecided and hears
@@ -70,6 +81,13 @@ bool h_counted = true; /* the grantor's last heartbeat counted on the holder */
 byte held = TIMEOUT - 1, unsent, unbacked;
 bool waived, waiver_fresh, waiver_seen, paused;
 
+/* The third member: 0 while it hears the holder, then 1 plus the ticks since. Its last heartbeat
+ * renews as late as FRESHNESS allows, which gives the longest lease. */
+byte third;
+#define THIRD_GAVE_UP (third > TIMEOUT)
+#define FIRST_LOSS    (1 + (INTERVAL + 1) + INTERVAL + TIMEOUT) /* first_loss_at(), as a value of it */
+#define OUTLASTED     (FIRST_LOSS + SHORTER)
+
 /* The observer. */
 byte overlap;
 bool outvoted; /* the grantor has had its quorum */
@@ -85,7 +103,13 @@ bool excepted; /* one of the cases in which docs/reference/fencing.md promises o
 #define RETURNS        RULE(WAIVER)
 #endif
 #define LEASE          (has_short_member && RULE(SHORTENING) -> SHORTER : TIMEOUT)
+#ifdef OLD
+#define GRANT          SHORTER
+#define MAY_LEAVE      (THIRD_GAVE_UP || unheard == TIMEOUT || !COUNTS(g_knows))
+#else
 #define GRANT          (has_short_member || (g_proposes_short && !RULE(MEMBERS_ONLY)) -> SHORTER : TIMEOUT)
+#define MAY_LEAVE      true
+#endif
 #define IS_BOUND       (COUNTS(g_knows) && granted > 0)
 #define HAS_LEFT       (ring == FORMING || ring == QUORUM)
 #define IS_BACKED      (WANTS(h_stance) && h_counted && !waived && held > 0)
@@ -113,7 +137,7 @@ inline grantor_sends()
 		   (ring != QUORUM || !RULE(OUTVOTING))
 }
 
-/* count_leases() */
+/* update_hold() */
 inline holder_takes(stance)
 {
 	h_stance = stance;
@@ -128,6 +152,21 @@ inline holder_sends()
 	waiver_seen = !waiver_fresh
 }
 
+/* cn_lease_compat_end(). A ring that has outlasted the third member's silence gets long leases
+ * again, and so only the long bound. */
+inline holder_renews()
+{
+#ifdef OLD
+	if
+	:: third == 0 || third == OUTLASTED || !RULE(SHORT_GRANT) -> held = LEASE - 1
+	:: else -> held = MAX(held, MIN(LEASE, MAX(SHORTER, FIRST_LOSS - third)) - 1)
+	fi;
+	excepted = excepted || third == OUTLASTED
+#else
+	held = LEASE - 1
+#endif
+}
+
 /* cn_lease_renew() */
 inline holder_receives()
 {
@@ -140,7 +179,7 @@ inline holder_receives()
 #else
 		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
 #endif
-		held = LEASE - 1
+		holder_renews()
 	:: else
 	fi;
 	holder_takes(h_stance);
@@ -170,6 +209,7 @@ inline tick(pauses)
 	excepted = excepted || paused;
 	granted = LESS(granted);
 	unheard = MIN(unheard + 1, TIMEOUT);
+	third = (third == 0 -> 0 : MIN(third + 1, OUTLASTED));
 	unsent = MIN(unsent + 1, INTERVAL);
 	waiver_fresh = false
 }
@@ -183,7 +223,7 @@ end:	do
 	:: d_step { g_stance != DROPS -> grantor_takes(DROPS) }
 	:: d_step { g_stance != CHOOSES -> grantor_takes(CHOOSES) }
 	:: d_step { m_stance == 0 -> grantor_sends() }
-	:: d_step { !HAS_LEFT && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
+	:: d_step { !HAS_LEFT && MAY_LEAVE && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
 	:: d_step { ring == FORMING -> ring = QUORUM; outvoted = true }
 	:: d_step { !paused -> holder_takes(DROPS) }
 	:: d_step { !paused -> holder_takes(CHOOSES) }
@@ -222,9 +262,12 @@ end:	do
 		ring == SHARED && !has_short_member && !paused && unheard == 0 && m_stance == 0 &&
 		g_stance == CHOOSES && g_knows == CHOOSES && h_stance == CHOOSES ->
 		has_short_member = true;
-		held = MIN(held, LEASE - 1); /* cn_lease_expire() */
+		held = MIN(held, LEASE - 1); /* cn_lease_follow_patience() */
 		update_grant()
 	   }
+#endif
+#ifdef OLD
+	:: d_step { third == 0 -> third = 1 }
 #endif
 #ifdef SLOW
 	:: d_step {

@@ -5,6 +5,7 @@ sides have quorum for too long without each of its rules. lease_echo.pml is the 
 
 import argparse
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -12,22 +13,40 @@ import sys
 import tempfile
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
+ROOT = pathlib.Path(FOLDER).parents[1]
 
 # Each rule, and the faults under which its absence shows.
 RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "RUNNING_TIME": "PAUSES",
          "SHORTENING": "MIXED", "MEMBERS_ONLY": "MIXED",
          "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
-         "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER"}
+         "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER",
+         "SHORT_GRANT": "OLD"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
-CASES = [*(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)
+# Each rule is removed in turn, and the same faults are safe with it.
+SHORT_CASES = [*(("lease", faults, None) for faults in sorted(set(RULES.values()))),
+               *(("lease", f"WITHOUT={rule} {faults}", "overlap")
+                 for rule, faults in RULES.items())]
+CASES = [*SHORT_CASES,
+         *(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)
            for grantor in ("ALONE", "OUTSIDER")),
-         *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
+         ("lease", "OLD RESTARTS SLOW", None),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]
-# Without --full: fewer faults at once, and one rule that shows within each of those bounds.
-SHORT_CASES = [("lease", "ALONE", None), ("lease", "WITHOUT=OLD_MEMBERS ALONE", "overlap"),
-               ("lease", "OUTSIDER", None), ("lease", "WITHOUT=CLAIM OUTSIDER", "overlap")]
+
+
+def have_the_same_rules():
+    """Whether the source's paragraphs, the manual's table and the model name exactly RULES."""
+    places = {"dataplane/detector/choice/lease*.c": r"^ \* ([A-Z_]{5,})[.,] ",
+              "docs/internals/protocol.md": r"^\| ([A-Z_]+) \| (?:grantor|holder) \|",
+              "tests/spin/lease.pml": r"\bRULE\(([A-Z_]+)\)"}
+    good = True
+    for files, pattern in places.items():
+        text = "".join(path.read_text(encoding="utf-8") for path in ROOT.glob(files))
+        if odd := set(re.findall(pattern, text, re.M)) ^ set(RULES):
+            print(f"FAILED: {files} and this script differ in the rules {sorted(odd)}")
+            good = False
+    return good
 
 
 def verify(model, settings):
@@ -55,13 +74,14 @@ def is_as_expected(model, settings, assertion):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", help="(not used)")
-    parser.add_argument("--full", action="store_true", help="every rule, and all faults at once")
+    parser.add_argument("--full", action="store_true", help="also all faults at once")
     args = parser.parse_args()
     if shutil.which("spin") is None:
         print("spin is not installed")
         return 77
     cases = CASES if args.full else SHORT_CASES
-    return int(sum(not is_as_expected(*case) for case in cases) != 0)
+    return int(sum(not is_as_expected(*case) for case in cases) != 0
+               or not have_the_same_rules())
 
 
 if __name__ == "__main__":

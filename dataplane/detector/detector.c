@@ -9,7 +9,6 @@
 #include "dataplane/detector/choice/propose.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/beat.h"
-#include "dataplane/detector/heartbeat/ending.h"
 #include "dataplane/detector/heartbeat/listen.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
@@ -306,9 +305,6 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	d->silence_ns = silence;
 	d->refresh_at = CN_NEVER;
 	cn_listen_refresh(d, now);
-	if (cn_ending_review(d, now)) {
-		cn_listen_refresh(d, now);
-	}
 	cn_lease_expire(d, now);
 	choose_again(d, now);
 	cn_choose_limit_wait(d, now);
@@ -316,6 +312,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
 	cn_rival_judge(d, now);
+	cn_rejoin_judge(d, now);
 	cn_merge_wait_judge(d, now);
 	cn_arrivals_judge(d, now);
 	cn_regroup_judge(d, now);

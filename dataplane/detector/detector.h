@@ -7,6 +7,7 @@
  *   detector.c   settings, nodes and ring; the order of the work
  *   receive.c    what arrives; heartbeat.c has the packets
  *   listen.c     silence, loss (loss.h), pauses, and a control thread that hangs
+ *   ending.c     a daemon that stops, crashes or restarts
  *   indirect.c   paths that a patient ring does without
  *   timeouts.c   what the members' different settings come to
  *   hold_down.c  how long a node that flaps stays out
@@ -17,6 +18,7 @@
  *   rival.c      which of two rings with quorum yields
  *   arrivals.c   a large cluster admits starting nodes in batches
  *   regroup.c    after an outage, a patient node waits for the rest of its last quorum
+ *   rejoin.c     a patient daemon that has restarted stays alone for a while
  *   merge_wait.c clients join groups only after a merge that is about to come
  *   propose.c    what membership is told
  *   beat.c       sending heartbeats
@@ -166,8 +168,8 @@ void cn_detector_stalled(struct cn_detector *d, uint32_t percent);
 void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
 
 /**
- * The transport knows for a fact that this node's daemon has ended, or has left the network. It is
- * lost at once, and may return with its next heartbeat.
+ * The transport knows for a fact that this node's daemon has ended, or has left the network. That
+ * counts as a crash (ending.h), and the node may return with its next heartbeat.
  *
  * @return false if membership has to be told, since the node or a member sends no heartbeats
  * @role owner

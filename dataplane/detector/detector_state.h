@@ -13,6 +13,7 @@
 #include "dataplane/detector/choice/lease.h"
 #include "dataplane/detector/choice/merge_wait.h"
 #include "dataplane/detector/choice/regroup.h"
+#include "dataplane/detector/choice/rejoin.h"
 #include "dataplane/detector/choice/relation.h"
 #include "dataplane/detector/choice/rival.h"
 #include "dataplane/detector/detector.h"
@@ -56,6 +57,7 @@ struct cn_detector_node {
 	uint64_t outvoted_seq; /**< of our last ring without it that may have had quorum */
 	uint64_t quorate_seq;  /**< of the last ring in which it said that it has quorum */
 	cn_ns lost_at;         /**< when it ended, or was last heard before a silence */
+	cn_ns restarted_at;    /**< when a new daemon was first heard that does not count yet */
 	cn_ns rival_since;     /**< from when it has claimed quorum for another ring */
 	enum cn_rival rival;
 	enum cn_node_end end; /**< of its daemon, since our last ring with it */
@@ -63,7 +65,7 @@ struct cn_detector_node {
 	bool agreed;          /**< in the last agreed choice, and not left out since */
 	bool chosen;          /**< in our proposal */
 	bool tried;           /**< membership tries to form a ring with it */
-	bool has_crashed;     /**< by a notice that is put off; see ending.h */
+	bool has_crashed;     /**< by a notice, which only explains its silence; see ending.h */
 	bool awaits_answer;   /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;
@@ -97,6 +99,7 @@ struct cn_detector {
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;
 	struct cn_regroup regroup;
+	struct cn_rejoin rejoin;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
 	struct cn_node_set awaited;    /**< whose leases we have waited for since the last ring */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */

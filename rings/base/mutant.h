@@ -87,10 +87,11 @@
 	X(woken_held, "a patient ring holds down a node that wakes after it was dropped") \
 	X(woken_held_again, "a woken node is held down while its merged ring is installed") \
 	X(woken_leaves, "a woken node forms its own ring before it can be taken back") \
-	X(crash_costs_quorum, "a patient ring gives its quorum up at once for a crashed daemon") \
-	X(crashed_keeps_out, "a crashed member keeps out the node that would bring the votes") \
-	X(any_outsider_replaces, "an outsider that cannot join ends the wait after a crash") \
-	X(restart_costs_quorum, "a patient ring ends before a restarted daemon has heard it") \
+	X(crash_drops_member, "a patient ring drops a crashed daemon at once") \
+	X(restart_drops_member, "a new daemon's first heartbeat costs its node the ring") \
+	X(crashes_add_up, "each crash before a daemon rejoins begins a new patience") \
+	X(crashed_not_held, "a daemon that was dropped for a crash is taken back at once") \
+	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \
 	X(all_joins_wait, "every program waits out a long hold-down") \

@@ -53,8 +53,9 @@ test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'si
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/detector_notes.c', 'quorum/plays/plays.c',
   'quorum/plays/leases.c', 'quorum/plays/outsiders.c', 'quorum/plays/choice.c',
-  'quorum/plays/membership.c', 'quorum/plays/patience.c', 'quorum/plays/rivals.c',
-  'quorum/check_fencing.c', 'quorum/rates.c', 'quorum/soundness.c', 'seeds.c',
+  'quorum/plays/membership.c', 'quorum/plays/patience.c', 'quorum/plays/restarts.c',
+  'quorum/plays/rivals.c', 'quorum/check_fencing.c', 'quorum/rates.c', 'quorum/soundness.c',
+  'seeds.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 test('sim_quorum_known', executable('test_quorum_known', 'quorum/test_known.c',

@@ -154,10 +154,13 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 
 /** Corosync merges a node that wakes after it was dropped before that node reports a loss of
  * quorum. Held down, it would have to form a ring of its own. It may install the merged ring before
- * we do, and the others would then prefer it to us if we held it. */
+ * we do, and the others would then prefer it to us if we held it.
+ *
+ * The evidence is that the node has installed no ring since it was dropped. Its own report of a
+ * pause would not do, because the clock of a guest stands still while the guest is saved. */
 static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return cn_detector_is_patient(d) && node->head.paused_ms != 0 &&
+	return cn_detector_is_patient(d) &&
 	       (cn_lease_is_left_behind(node) || (node->chosen && !CN_MUTANT(woken_held_again))) &&
 	       !CN_MUTANT(woken_held);
 }
@@ -176,9 +179,13 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		rejoins_at_once(d, &d->node[idx])) {
 		return h->retry_at;
 	}
-	/* Without a provider both sides have quorum, and must not stay apart for long. A patient
-	 * ring stands in for Corosync, whose users' watchdogs allow for no long hold-down. */
-	if ((!d->conf.counts_votes && d->rule.quorate) || cn_detector_is_patient(d)) {
+	/* A patient ring stands in for Corosync, whose links take about one unit to come up. A node
+	 * that returned sooner could content its sbd while it is being fenced. Its users' watchdogs
+	 * allow for no longer hold-down. Nor may two sides without a provider stay apart for long,
+	 * since both have quorum. */
+	if (cn_detector_is_patient(d) && points != 0 && !CN_MUTANT(crashed_not_held)) {
+		points = DROPOUT_POINTS;
+	} else if (!d->conf.counts_votes && d->rule.quorate) {
 		points = CN_MIN(points, DROPOUT_POINTS);
 	}
 	if (points < DROPOUT_POINTS || !cn_detector_is_protected(d) ||

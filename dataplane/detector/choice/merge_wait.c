@@ -50,8 +50,8 @@ void cn_merge_wait_judge(struct cn_detector *d, cn_ns now)
 		w->state = CN_MERGE_NONE;
 	} else if (!cn_detector_awaits(d, w->since + WAIT_MAX, now)) {
 		w->state = CN_MERGE_OVERDUE;
-	} else if (!cn_detector_awaits(d, w->since + WAIT_OF_ALL, now) &&
-		   !CN_MUTANT(all_joins_wait)) {
+	} else if (d->rejoin.awaited || (!cn_detector_awaits(d, w->since + WAIT_OF_ALL, now) &&
+						!CN_MUTANT(all_joins_wait))) {
 		w->state = CN_MERGE_LATE;
 	}
 }

@@ -17,6 +17,7 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].agreed = agreed ? cn_node_set_has(&d->choice, i) : d->node[i].agreed;
+		d->node[i].agreed &= i == d->me || !d->rejoin.awaited;
 		cn_node_set_put(&wanted, i, d->node[i].agreed);
 	}
 	if (cn_node_set_outside(&wanted, &d->candidates) != 0 ||
@@ -26,25 +27,18 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 	return wanted;
 }
 
-/** Is a patient ring about to be whole again? It is if members have gone on without us during our
- * pause, and take us back once all have heard us (hold_down.c); or if a crashed daemon has just
- * restarted, and has yet to hear us. Nobody waits for our ring, so we wait until we withdraw. */
+/** Is a patient ring about to be whole again? It is if members have gone on without us while we
+ * did not run, since they take us back once all have heard us (hold_down.c). Our clock may not show
+ * such a pause. Nobody waits for our ring, so we wait until we withdraw. */
 static bool expects_members_back(const struct cn_detector *d)
 {
-	const struct cn_heartbeat_head *ours = &d->node[d->me].head;
 	bool outvoted = false;
-	bool restarted = false;
 
-	if (d->standing != CN_STANDING_UNBACKED || !cn_detector_is_patient(d)) {
-		return false;
-	}
 	for (const struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
-		outvoted |= node->member && node->head.quorum_seq > ours->ring.seq;
-		restarted |=
-			node->member && node->end == CN_END_DIED && node->head.incarnation != 0;
+		outvoted |= node->member && node->head.quorum_seq > d->node[d->me].head.ring.seq;
 	}
-	return (outvoted && ours->paused_ms != 0 && !CN_MUTANT(woken_leaves)) ||
-	       (restarted && !CN_MUTANT(restart_costs_quorum));
+	return outvoted && d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
+	       !CN_MUTANT(woken_leaves);
 }
 
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has

@@ -5,6 +5,7 @@
 #include "dataplane/detector/heartbeat/listen.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/ending.h"
 #include "dataplane/detector/heartbeat/indirect.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
@@ -130,13 +131,15 @@ static void forget_old_loss(const struct cn_detector *d, struct cn_loss *loss)
 	}
 }
 
-/** Heartbeats that are overdue count as lost until the next one shows whether they were sent. */
+/** Heartbeats that are overdue count as lost until the next one shows whether they were sent.
+ * Those of a crashed daemon were not, and the log must not blame the network for them. */
 static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	const struct cn_detector_node *node = &d->node[idx];
 	struct cn_path *ours = &d->node[d->me].row[idx];
 	cn_ns due_at = CN_MAX(node->heartbeat_at, d->resumed_at) + cn_detector_tick(d);
-	uint64_t overdue = now > due_at ? (now - due_at) / d->conf.interval_ns : 0;
+	uint64_t overdue =
+		now > due_at && !node->has_crashed ? (now - due_at) / d->conf.interval_ns : 0;
 	uint64_t share = cn_loss_after(&node->loss, window(d), CN_MIN(overdue, longest_gap(d)));
 	uint8_t loss_pct = node->loss.begun && node->unicast_at != 0
 				   ? (uint8_t)(share * 100 / CN_LOSS_ONE)
@@ -249,6 +252,7 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 	node->unicast_at = node->unicast_at > silent ? node->unicast_at : 0;
 	node->multicast_at = node->multicast_at > silent ? node->multicast_at : 0;
 	if (heard_at != 0 && heard_at <= silent) {
+		cn_ending_silent(d, idx, now);
 		cn_listen_forget(d, idx);
 		node->lost_at = heard_at;
 	}

@@ -87,6 +87,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	struct cn_detector_node *node = &d->node[idx];
 	bool same = m->row_hash != 0 && m->row_hash == node->row_hash;
 	bool changed = !same && take_paths(d, node->row, m);
+	bool is_first = node->heartbeat_at == 0;
 
 	if (changed || head_matters(&node->head, &m->head)) {
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
@@ -99,6 +100,10 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	node->head = m->head;
 	node->heartbeat_at = now;
 	node->has_crashed = false;
+	node->restarted_at = 0;
+	if (is_first) {
+		cn_rejoin_note(d, idx, now);
+	}
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
 		node->quorate_seq = m->head.ring.seq;
 	}
@@ -199,8 +204,11 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 		m->row_hash = 0;
 	}
 	d->stats.heartbeat_rx++;
-	if (node->head.incarnation != 0 && node->head.incarnation != h->incarnation) {
-		cn_ending_take(d, idx, false, now);
+	if (node->head.incarnation != 0 && node->head.incarnation != h->incarnation &&
+		!cn_ending_replace(d, idx, m, now)) {
+		node->awaits_answer = true;
+		cn_detector_schedule(d, CN_WORK_NONE);
+		return CN_OK;
 	}
 	if (node->head.incarnation == 0) {
 		cn_arrivals_note(d, now);

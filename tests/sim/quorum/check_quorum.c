@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Q2 to Q10, the predicates on availability in runs with untidy faults; see untidy.h. They look at
+ * Q2 to Q11, the predicates on availability in runs with untidy faults; see untidy.h. They look at
  * the running nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
 #include "dataplane/core/core_state.h"
@@ -240,6 +240,33 @@ static void check_rejoined(struct cn_untidy *u, uint32_t idx, bool was_quorate)
 	}
 }
 
+/** Q11. Corosync's links need two pings, which are a quarter of totem.token apart. A daemon that
+ * has quorum by itself merges at once, for Q1's sake. */
+static void check_returned(struct cn_untidy *u, uint32_t idx)
+{
+	const struct cn_sim *s = u->sim;
+	const struct cn_voter *v = &u->votes.voter[idx];
+	struct cn_untidy_node *own = &u->node[idx];
+
+	for (uint32_t i = 0; i < s->opt.n_nodes && own->returns_at == 0; i++) {
+		const struct cn_untidy_node *node = &u->node[i];
+		bool is_member = (v->members >> i & 1) != 0;
+		bool is_early = s->now < node->returns_at + s->opt.silence / 2;
+
+		if (node->returns_at != 0 && (!is_member || (is_early && !node->quorate_alone))) {
+			cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE,
+				"at %lu ms node %u has a ring %s node %u, which starts at %lu ms",
+				ms(s->now), idx + 1, is_member ? "with" : "without", i + 1,
+				ms(node->returns_at));
+		}
+	}
+	if (v->members == 1ul << idx) {
+		own->quorate_alone = v->quorate;
+	} else if (s->now >= own->returns_at + s->opt.silence / 2 || own->quorate_alone) {
+		own->returns_at = 0;
+	}
+}
+
 static void on_activated(void *env, uint32_t idx, bool was_quorate)
 {
 	struct cn_untidy *u = env;
@@ -247,6 +274,7 @@ static void on_activated(void *env, uint32_t idx, bool was_quorate)
 	struct cn_untidy_node *node = &u->node[idx];
 
 	check_rejoined(u, idx, was_quorate);
+	check_returned(u, idx);
 	if (was_quorate && !v->quorate) {
 		on_quorum_lost(u, idx, &v->settled);
 	}

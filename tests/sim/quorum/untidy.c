@@ -179,6 +179,12 @@ void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length)
 	power_cycle(u, idx, length);
 }
 
+void cn_untidy_restart(struct cn_untidy *u, uint32_t idx, cn_ns length, bool is_reported)
+{
+	u->node[idx].returns_at = u->sim->now + length;
+	(is_reported ? cn_untidy_kill : power_cycle)(u, idx, length);
+}
+
 /** The daemon is stopped in good order, if it runs. */
 static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
@@ -319,6 +325,14 @@ static void play_lasting(struct cn_untidy *u)
 	}
 }
 
+/** Corosync's patience holds a node down for one unit after any loss, the short one not yet. */
+static cn_ns hold_after_reboot(const struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	return o->patience > o->silence ? cn_ns_min(o->silence, HOLD_DOWN_MAX / 16) : 0;
+}
+
 static void play_outages(struct cn_untidy *u)
 {
 	bool is_switch = cn_rng_chance(&u->rng, CN_PPM / 2);
@@ -332,6 +346,7 @@ static void play_outages(struct cn_untidy *u)
 		}
 		if (!is_switch) {
 			power_cycle(u, u->culprit, length);
+			u->whole_within = hold_after_reboot(u) + 5 * u->sim->opt.interval;
 		}
 		pass(u, length + u->sim->opt.plane_delay + 1);
 		if (!is_switch) { /* a slow start: the others choose the node before it has a ring
@@ -340,6 +355,15 @@ static void play_outages(struct cn_untidy *u)
 		}
 		pass(u, tokens(u, 150, 300));
 	}
+}
+
+/** A daemon crashes, and is back within the patience. */
+static void restart_one(struct cn_untidy *u)
+{
+	uint32_t idx = any_node(u);
+
+	u->together = u->keepers = all_nodes(u) & ~(1ul << idx);
+	cn_untidy_restart(u, idx, tokens(u, 1, 85), cn_rng_chance(&u->rng, CN_PPM * 3 / 4));
 }
 
 /** Frozen nodes wake one by one. A node that was cut off is heard again within an interval, and
@@ -365,6 +389,7 @@ static void play_blips(struct cn_untidy *u)
 		}
 		pass(u, u->end - u->sim->now + tokens(u, 30, 100));
 	}
+	restart_one(u);
 }
 
 /* What a seed means. */

@@ -6,7 +6,7 @@
  *   untidy.c           what a seed means, and the faults
  *   plays/             fixed sequences of faults
  *   check_fencing.c    safety: Q1
- *   check_quorum.c     availability: Q2 to Q10
+ *   check_quorum.c     availability: Q2 to Q11
  *   rates.c            availability where faults overlap
  *   votes.c            votequorum
  *
@@ -27,6 +27,9 @@
  *       the first quorum
  *   Q9  on a node that is held down dlm joins no group, and others wait for seconds; in one play
  *   Q10 an outage and its end are reported as no split brain
+ *   Q11 a crashed daemon that returns within Corosync's patience is in every ring of the others,
+ *       and they take it in, also after a later return, no sooner than
+ *       Corosync's links could be up
  *
  * No node can know which paths are sound while faults of several nodes overlap. In such random runs
  * the cases of Q2 and Q6 are counted, and their rate has a ceiling.
@@ -51,7 +54,7 @@ enum cn_untidy_kind {
 	CN_UNTIDY_CULPRIT, /**< of all kinds, on one node and all its paths */
 	CN_UNTIDY_LASTING, /**< one node has one kind of loss, or hangs, for most of the run */
 	CN_UNTIDY_OUTAGES, /**< the switch fails, or a host is power-cycled, several times */
-	CN_UNTIDY_BLIPS,   /**< any nodes pause or are cut off, for less than their patience */
+	CN_UNTIDY_BLIPS,   /**< any nodes pause, are cut off or restart, within their patience */
 	CN_UNTIDY_N
 };
 
@@ -124,6 +127,8 @@ struct cn_untidy_node {
 	cn_ns withdrew_at;   /**< 0 once it has a view with all sound nodes again */
 	cn_ns wronged_at;    /**< it lost a quorum that a sound set would have had; 0: no */
 	cn_ns rejoined_at;   /**< it gained quorum in the whole ring, when no fault was left */
+	cn_ns returns_at;    /**< its daemon has crashed, and starts then; 0 once it has rejoined */
+	bool quorate_alone;  /**< in its last ring of one */
 	uint32_t changes;    /**< of its ring since the first fault */
 	cn_ns ringless_for;  /**< time without a ring since the first fault */
 };
@@ -193,7 +198,11 @@ void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon is killed, and its watcher tells the nodes that it reaches. */
 void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
-/** Watches the run from now on, for Q1 to Q10. */
+/** The daemon of a patient ring is killed, and returns within the patience. Q11 applies.
+ * is_reported: its watcher survives */
+void cn_untidy_restart(struct cn_untidy *u, uint32_t idx, cn_ns length, bool is_reported);
+
+/** Watches the run from now on, for Q1 to Q11. */
 void cn_check_quorum_begin(struct cn_untidy *u);
 
 /** The state of a node's detector may have changed. */

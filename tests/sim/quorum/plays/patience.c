@@ -206,7 +206,7 @@ static void play_woken_before_late_member(struct cn_untidy *u)
 	const struct cn_ring_id *ring = &detector(u, NODE_3)->node[NODE_3].head.ring;
 	const uint64_t before = ring->seq;
 
-	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2;
 	cn_untidy_freeze(u, NODE_3, o->patience * 3 / 2);
 	AWAIT(u, ring->seq != before);
 	cn_untidy_hang(u, NODE_1, o->interval / 3);
@@ -266,7 +266,7 @@ static void play_crashed_node_replaced(struct cn_untidy *u)
 	pass(u, o->silence * 3 / 2);
 	u->keepers = 1u << NODE_1;
 	cn_untidy_kill(u, NODE_2, 2 * o->patience);
-	expect_ring(u, o->silence);
+	expect_ring(u, o->patience + 2 * o->interval);
 }
 
 /** Node 3 crashes while nodes 4 and 5 are apart. Only node 1 reaches one of those. */

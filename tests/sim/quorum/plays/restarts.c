@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Plays in which a node of a patient ring returns: after a crash, or as a guest that was saved.
+ */
+#include "tests/sim/cluster/net.h"
+#include "tests/sim/quorum/plays/steps.h"
+
+/** Each node in turn crashes and returns, from at once to just within the patience. */
+static void play_restarts(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t turn = 0; turn < 6; turn++) {
+		uint32_t idx = turn % o->n_nodes;
+		cn_ns away = CN_MS(1) + (o->patience - 3 * o->interval) * turn / 5;
+
+		u->keepers = all_nodes(u) & ~(1ul << idx);
+		cn_untidy_restart(u, idx, away, turn != 3);
+		pass(u, away + o->silence + 2 * o->interval);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
+/** Two daemons crash together, and return apart. */
+static void play_two_restarts(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = all_nodes(u) & ~(1u << NODE_1 | 1u << NODE_2);
+	cn_untidy_restart(u, NODE_1, o->interval, true);
+	cn_untidy_restart(u, NODE_2, o->silence, true);
+	pass(u, 3 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** Node 2 crashes for good, and node 3 returns. The quorum needs it, and it never hears node 2. */
+static void play_restart_beside_crash(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1;
+	cn_untidy_kill(u, NODE_2, 2 * o->patience);
+	cn_untidy_restart(u, NODE_3, o->silence / 2, true);
+	pass(u, o->patience + 3 * o->interval);
+	expect_quorum(u, 1u << NODE_1 | 1u << NODE_3);
+}
+
+/** Node 3 crashes again whenever it is about to rejoin. The others must not wait for ever. */
+static void play_crashes_before_rejoining(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const uint64_t before = u->votes.voter[NODE_1].ring_seq;
+
+	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	for (cn_ns until = u->sim->now + o->patience + o->silence / 2; u->sim->now < until;) {
+		cn_untidy_kill(u, NODE_3, o->interval);
+		pass(u, o->silence / 2);
+	}
+	if (u->votes.voter[NODE_1].ring_seq == before) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 1 still waits for a ring");
+	}
+}
+
+/** A daemon returns after the others have dropped it, and no sooner than Corosync could. */
+static void play_late_restart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_3, o->patience * 5 / 4);
+	pass(u, o->patience * 5 / 4 + cn_ns_min(o->silence, CN_SEC(3)) / 2);
+	if (u->votes.voter[NODE_1].members == all_nodes(u)) {
+		cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE, "node 3 is taken in too soon");
+	}
+	expect_ring(u, o->silence);
+}
+
+/** While a new daemon is alone, only dlm waits with its joins. Pacemaker must be back by then. */
+static void play_joins_after_restart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_restart(u, NODE_3, o->interval, true);
+	pass(u, 3 * o->interval);
+	for (uint32_t i = 0; i < 4; i++) {
+		if (cn_detector_merge_prospect(detector(u, NODE_3)) != CN_MERGE_LATER) {
+			cn_check_fail(&u->sim->check, "Q9", CN_TRACE_NONE,
+				"joins wait at the wrong time");
+		}
+		pass(u, o->silence / 8);
+	}
+}
+
+/** Each node crashes, beside one survivor that drops it at once, as releases up to 0.6.0 do. The
+ * survivors stay together, whether the daemon returns or not. */
+static void play_crashes_beside_old_release(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t turn = 0; turn < 12; turn++) {
+		uint32_t idx = turn % 3;
+		uint32_t old = (idx + 1 + turn / 3 % 2) % o->n_nodes;
+		cn_ns away = turn < 6 ? o->silence / 2 : o->patience * 3 / 2;
+		struct cn_ended stop = {
+			.nodeid = idx + 1, .incarnation = u->sim->node[idx]->born, .clean = true};
+		uint8_t notice[CN_ENDED_LEN];
+
+		u->together = u->keepers = all_nodes(u) & ~(1ul << idx);
+		cn_ended_encode(&stop, notice);
+		cn_net_forge(u->sim->net, old, notice, sizeof notice);
+		cn_untidy_kill(u, idx, away);
+		pass(u, away + 2 * o->silence);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
+/** A guest is saved until the others have dropped it. Its clock stands still, so it knows of no
+ * pause. It rejoins without a ring of its own, also if packets have waited for it. */
+static void play_saved_guest(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const cn_ns saved = o->patience * 3 / 2;
+
+	u->keepers = all_nodes(u);
+	for (uint32_t idx = 0; idx < o->n_nodes; idx++) {
+		struct cn_node *guest = u->sim->node[idx];
+
+		if (guest->clock_offset < saved) { /* a clock cannot be set back that far */
+			continue;
+		}
+		cn_untidy_freeze(u, idx, saved);
+		guest->clock_offset -= saved;
+		if (idx != NODE_2) {
+			isolate(u, idx, saved);
+		}
+		pass(u, 2 * o->patience);
+	}
+}
+
+static const struct cn_directed plays[] = {
+	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(restarts, 4, CN_UNTIDY_WAIT_FOR_ALL, patient),
+	CN_PLAY(two_restarts, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(restart_beside_crash, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(crashes_before_rejoining, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(joins_after_restart, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(crashes_beside_old_release, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(crashes_beside_old_release, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(saved_guest, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(saved_guest, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(late_restart, 3, CN_UNTIDY_MAJORITY, patient),
+};
+
+const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

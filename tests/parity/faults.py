@@ -3,10 +3,15 @@
 
 import signal
 
+import harness  # noqa: F401
+from checks import expect
+
 # Both daemons have dropped a silent member of five by then.
 LONG = 20
 # For cut_in_steps(): from a plain cut to beyond the patience of three nodes.
 STEPS = (0, 1.5, 3, 4.5, 6, 7.5, 9)
+# For restart(): from at once to beyond the patience of three nodes, which is 8.3 s.
+RESTARTS = (0, 1, 2, 4, 6, 7, 10, 12)
 
 
 def pause(nodes, seconds, apart=0, times=1):
@@ -135,6 +140,41 @@ def power_failure(*nodes):
 def crash(node):
     """The daemon is killed, and its host goes on."""
     return lambda hosts: hosts.kill(node)
+
+
+def restart(node, seconds):
+    """The daemon alone is killed, and is started again.
+
+    seconds: None leaves that to the stock units. corosync-qdevice fails without its daemon, systemd
+    restarts it after 0.1 s, and its unit requires the daemon."""
+    def fault(hosts):
+        hosts.crash(node)
+        if seconds is None:
+            device = hosts.newest[node, "device"]
+            hosts.wait(lambda: device.poll() is not None, "the device outlives its daemon")
+            expect(device.returncode != 0, "systemd would not restart the device")
+        hosts.sleep(0.1 if seconds is None else seconds)
+        hosts.recover(node)
+    return fault
+
+
+def restart_under_pacemaker(of_dc, seconds):
+    """As restart(), on the DC's node or on another, after the resource has moved there."""
+    def fault(hosts):
+        dc = hosts.coordinator()
+        node = dc if of_dc else max(set(hosts.nodes) - {dc})
+        hosts.move_resource(node)
+        restart(node, seconds)(hosts)
+        hosts.sleep(LONG)  # with the aftermath, beyond stonith-watchdog-timeout
+    return fault
+
+
+def restarts_under_pacemaker(times=RESTARTS):
+    """Yields the words for each such fault, and the fault."""
+    for whose, of_dc in (("the DC's daemon", True), ("another daemon", False)):
+        for seconds in times:
+            when = "by the units" if seconds is None else f"after {seconds} s"
+            yield f"{whose} crashes, and restarts {when}", restart_under_pacemaker(of_dc, seconds)
 
 
 def crash_loop(node, times=6, delay=10):

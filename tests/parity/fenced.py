@@ -118,6 +118,23 @@ class Pacemaker(Fenced):
                    machines.PACEMAKERD)
         self.started.add(node)
 
+    def recover_application(self, node):
+        """pacemakerd connects again by itself. If it has ended, its unit restarts it."""
+        if self.newest[node, "pacemakerd"].poll() is not None:
+            Pacemaker.start_application(self, node)
+
+    def coordinator(self):
+        """The node of Pacemaker's DC."""
+        said = self.machines.run(self.nodes[0], ["crmadmin", "--dc_lookup", "--quiet"])
+        return int(re.search(r"node(\d+)", said.stdout + said.stderr)[1])
+
+    def move_resource(self, node):
+        if not self.runs_resource(node):
+            self.machines.run(node, ["crm_resource", "--resource", "work", "--move", "--node",
+                                     f"node{node}"])
+        self.wait(lambda: self.runs_resource(node) and self.works(node, 0),
+                  f"the resource does not move to node {node}")
+
     def runs_resource(self, node):
         return self.in_run(node, "resource.state").exists()
 

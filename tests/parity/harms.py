@@ -42,10 +42,11 @@ def critical_lines(log, figures):
                for text in re.findall(r"^\w+ +\d+ [\d:.]+ (?:crit|alert|emerg) (.*)", log, re.M))
 
 
-def measure(events, begin, end, killed):
+def measure(events, begin, end, killed, crashed=frozenset()):
     """The figures of membership, quorum and the resource between two times.
 
-    killed: the nodes whose loss is the fault itself."""
+    killed: the nodes whose loss is the fault itself. crashed: those whose daemon starts anew,
+    and so without quorum."""
     figures = collections.Counter()
     members, quorate, paused, dropped = {}, set(), set(), set()
     told, active = set(), set()
@@ -77,7 +78,7 @@ def measure(events, begin, end, killed):
         if set(members) - paused - quorate - killed:
             figures["a node without quorum [s]"] += seconds
     figures["dropped"] = len(dropped)
-    figures["told no quorum"] = len(told - killed)
+    figures["told no quorum"] = len(told - killed - crashed)
     return figures
 
 

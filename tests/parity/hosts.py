@@ -56,7 +56,10 @@ class Hosts:
         self.machines = machines.Machines(kinds, self.own, transport=netns.Knet())
         self.cluster, self.quorum, self.totem = self.machines.cluster, quorum, dict(totem)
         self.running, self.killed, self.fenced, self.rebooted = set(), set(), set(), set()
+        self.crashed = set()  # daemons that the fault brings back, so their loss is a harm
+        self.off = set()
         self.programs = collections.defaultdict(list)
+        self.newest = {}  # the process of each node and name
         self.notes, self.figures = [], collections.Counter()
         for node in self.nodes:
             self.configure(node)
@@ -81,6 +84,7 @@ class Hosts:
         with self.output(node, name).open("ab") as out:
             self.programs[node].append(self.cluster.popen(
                 node, argv, self.machines.env(node), stdout=out, stderr=out))
+        self.newest[node, name] = self.programs[node][-1]
 
     def end_programs(self, node, number):
         """Signals all that spawn() has started, the daemon first, and waits for their end."""
@@ -94,7 +98,10 @@ class Hosts:
         self.machines.prepare(node)
         self.spawn(node, "daemon", *place.kind.argv(place))
         self.spawn(node, "witness", self.witness)
-        self.wait(lambda: self.events(node, "quorum")[since:], f"daemon {node} does not answer")
+        self.wait(lambda: self.events(node, "quorum")[since:] or node in self.off,
+                  f"daemon {node} does not answer")
+        if node in self.off:
+            return
         if self.has_device:
             self.spawn(node, "device", "corosync-qdevice", "-f")
         self.running.add(node)
@@ -167,8 +174,28 @@ class Hosts:
         self.end_programs(node, number)
         self._note(node, "ended")
 
+    def crash(self, node):
+        """Kills the daemon alone. Its programs find out by themselves."""
+        self.crashed.add(node)
+        self.running.discard(node)
+        self.newest[node, "daemon"].kill()
+        for name in ("daemon", "witness"):
+            self.newest[node, name].wait(PATIENCE)
+        self._note(node, "ended")
+
+    def recover(self, node):
+        """Starts a crashed daemon again, and the programs that have ended with it."""
+        if node not in self.off:
+            self.start(node)
+        if node not in self.off:
+            self.recover_application(node)
+
+    def recover_application(self, node):
+        self.start_application(node)
+
     def power_off(self, node):
         """The host ends without a word."""
+        self.off.add(node)
         self.running.discard(node)
         self._note(node, "off")
         self.unplug(node)
@@ -243,7 +270,7 @@ class Hosts:
             self.sleep(0.5)
         expect(self.running or self.rebooted, "no node is left")
         told = [event for node in self.nodes for event in self.events(node, "quorum")]
-        measured = harms.measure(self.history(), begin, time.time(), self.killed)
+        measured = harms.measure(self.history(), begin, time.time(), self.killed, self.crashed)
         logs = "".join(self.output(node, "daemon").read_text() for node in self.nodes)
         return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
                 "rebooted": len(self.rebooted),

@@ -23,13 +23,16 @@ class Sbd(Pacemaker):
     policy = "stop"
     devices = ""
     # sbd's own timer fires a second after its timeout, so 4 reboots when a device of 5 s would.
+    timeout = 4
     # The last two keep sbd from syncing all disks, and from leaving the test's control group.
-    variables = ("SBD_WATCHDOG_TIMEOUT=4", "SBD_WATCHDOG_DEV=/dev/null", "SBD_PACEMAKER=yes",
+    variables = ("SBD_WATCHDOG_DEV=/dev/null", "SBD_PACEMAKER=yes",
                  "SBD_SYNC_RESOURCE_STARTUP=yes", "SBD_TIMEOUT_ACTION=noflush,reboot",
                  "SBD_MOVE_TO_ROOT_CGROUP=no")
 
     def __init__(self, daemon, build, n_nodes, *args):
-        self.properties = (*Pacemaker.properties, ("stonith-watchdog-timeout", "10s"),
+        self.variables = (f"SBD_WATCHDOG_TIMEOUT={self.timeout}", *self.variables)
+        self.properties = (*Pacemaker.properties,
+                           ("stonith-watchdog-timeout", f"{2 * (self.timeout + 1)}s"),
                            ("no-quorum-policy", self.policy))
         self.constraints = f'<rsc_location id="home" rsc="work" node="node{n_nodes}" score="1"/>'
         self.watched = {}  # a pidfd of each node's sbd
@@ -58,6 +61,15 @@ class Sbd(Pacemaker):
         self.wait(lambda: self.runs_resource(home) and self.works(home, 0),
                   f"the resource does not move to node {home}")
         expect(not self.rebooted, "a host reboots before the fault")
+        self._slow_stops()
+
+    def move_resource(self, node):
+        for slow in (self.in_run(n, "slow-stop") for n in self.nodes):
+            slow.unlink()
+        super().move_resource(node)
+        self._slow_stops()
+
+    def _slow_stops(self):
         for node in self.nodes:
             self.in_run(node, "slow-stop").touch()
 
@@ -66,6 +78,12 @@ class Sbd(Pacemaker):
         figures = super().play(fault)
         return figures | harms.takeover([event for event in self.history() if event.time > begin],
                                         self.nodes[-1], len(self.nodes))
+
+
+class Slow(Sbd):
+    """The watchdog has 10 s, and so outlasts the patience."""
+
+    timeout = 9
 
 
 class Suicide(Sbd):

@@ -6,8 +6,9 @@ Corosync drops a silent member after 6.6 s with two nodes, and 1.4 s later for e
 faults of the short form end well before that, or well after.
 
 --full has pauses and outages of one, some and all of 2 to 5 nodes, for 1 to 10 s; partitions, cuts
-in steps, failing ports, broken and lossy paths, lost carriers, deaf nodes and crash loops; each
-option of votequorum; and a timeout that differs on one node.
+in steps, failing ports, broken and lossy paths, lost carriers, deaf nodes, saved guests, crashes
+with a restart after 0 to 12 s, and crash loops; each option of votequorum; and a timeout that
+differs on one node.
 """
 
 import harness  # noqa: F401
@@ -17,6 +18,7 @@ import rows
 import vsrun
 from checks import expect_equal
 from faults import LONG
+from guests import Guests
 from hosts import ARBITER
 from rows import Row
 from votes import TIE_BREAKER, device
@@ -48,6 +50,11 @@ CASES = [
     Row("case: one node gets a shorter token", faults.new_setting(3, token=1000)),
     Row("case: the first node gets a longer token", faults.new_setting(1, token=30000)),
     Row("case: one node pauses until it is dropped", faults.pause((1,), 12), shows="dropped"),
+    Row("case: a guest is saved until it is dropped", lambda hosts: hosts.save(3, 12), hosts=Guests,
+        shows="dropped"),
+    Row("case: the first guest is saved until it is dropped", lambda hosts: hosts.save(1, 20), 5,
+        hosts=Guests, shows="dropped"),
+    Row("case: a guest is saved for 5 s", lambda hosts: hosts.save(2, 5), hosts=Guests),
     Row("case: one node pauses again and again", faults.pause((2,), 4, 2, times=6)),
     Row("case: one node is dropped in a pause, again and again", faults.pause((2,), 12, 2, times=3),
         shows="dropped"),
@@ -84,6 +91,18 @@ def by_size():
                           faults.pause(nodes, seconds, 0.5), n)
                 yield Row(f"size {n}: outage of {count} for {seconds} s",
                           faults.outage(nodes, seconds), n)
+
+
+def by_restart():
+    for seconds in faults.RESTARTS:
+        for node in (1, 3):
+            yield Row(f"restart: node {node} of 3, {seconds} s after a crash",
+                      faults.restart(node, seconds), short=(node, seconds) == (1, 4))
+    for option, n, quorum in OPTIONS:
+        for seconds in (None, 2, 5) if "device" in quorum else (0, 5):
+            when = "by the units" if seconds is None else f"{seconds} s"
+            yield Row(f"restart: {option}, {n} nodes, {when} after a crash",
+                      faults.restart(n, seconds), n, quorum)
 
 
 def by_step():
@@ -136,6 +155,7 @@ def planted_harms():
 
 
 if __name__ == "__main__":
-    rows.run(vsrun.arguments(__doc__), [*CASES, *by_step(), *by_option(), *by_size()], at_once=20,
+    rows.run(vsrun.arguments(__doc__),
+             [*CASES, *by_restart(), *by_step(), *by_option(), *by_size()], at_once=20,
              programs=("corosync-qdevice", "corosync-qnetd"),
              parts=[("planted harms", planted_harms)])

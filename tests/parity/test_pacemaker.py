@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's Pacemaker fences no more nodes on Coronet than on Corosync, and keeps its resource.
 
---full has pauses, outages and a crash, also with two_node, auto_tie_breaker and the device, and a
-start on a node that is held down.
+--full has pauses, outages and a crash, also with two_node, auto_tie_breaker and the device;
+crashes with a restart after 0 to 12 s; and a start on a node that is held down.
 """
 
 import functools
@@ -33,6 +33,12 @@ def table():
                 ("a daemon crashes", faults.crash(n), "fenced")):
             yield Row(f"Pacemaker, {name}: {case}", fault, n, quorum, shows=shows,
                       short=n == 3 and case == "one pauses")
+    for case, fault in faults.restarts_under_pacemaker():
+        yield Row(f"Pacemaker, 3 nodes: {case}", fault,
+                  short=case == "the DC's daemon crashes, and restarts after 2 s")
+    for case, fault in faults.restarts_under_pacemaker((None, 2, 5, 12)):
+        yield Row(f"Pacemaker, device: {case}", fault, 2, device("ffsplit"),
+                  short=case == "another daemon crashes, and restarts by the units")
 
 
 if __name__ == "__main__":

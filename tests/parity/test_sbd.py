@@ -5,7 +5,8 @@
 The stages of an upgrade are compared with the release alone.
 
 The resource takes a minute to stop. --full has no-quorum-policy stop and suicide: a short outage,
-and cuts in steps of 0 to 9 s on three and five nodes.
+and cuts in steps of 0 to 9 s on three and five nodes. It has crashes with a restart after 0 to
+12 s, also with a slow watchdog and with a quorum device.
 """
 
 import harness  # noqa: F401
@@ -15,6 +16,7 @@ import rows
 import sbd
 import vsrun
 from rows import Row
+from votes import device
 
 # By then the host that is cut off has rebooted, and its resource runs elsewhere [s].
 TAKEOVER = 30
@@ -37,6 +39,16 @@ def table():
             yield cut(f"stop, {n} nodes", n, step, short=(n, step) == (3, 7.5))
         for step in (0, 7.5):
             yield cut(f"suicide, {n} nodes", n, step, sbd.Suicide)
+    # With either daemon, chance decides whether sbd reboots after a restart at 2 or 3 s.
+    for case, fault in faults.restarts_under_pacemaker((0, 1, 4, 6, 7, 10, 12)):
+        yield Row(f"stop, 3 nodes: {case}", fault, hosts=sbd.Sbd)
+    for case, fault in faults.restarts_under_pacemaker((2, 4, 12)):
+        yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow,
+                  short=case == "another daemon crashes, and restarts after 2 s")
+    for case, fault in faults.restarts_under_pacemaker((None,)):
+        # sbd trusts no device that may take longer than the watchdog.
+        yield Row(f"slow watchdog, device: {case}", fault, 2,
+                  device("ffsplit", "timeout: 4000\nsync_timeout: 8000\n"), hosts=sbd.Slow)
     # Each release with a step that ends shortly before its patience.
     for version, step in (("0.4.0", 2.5), ("0.5.0", 7.5)):
         for old in STAGES:
@@ -48,4 +60,5 @@ def table():
 if __name__ == "__main__":
     args = vsrun.arguments(__doc__)
     fenced.need_root()
-    rows.run(args, list(table()), at_once=4, programs=("pacemakerd", "crm_mon", "sbd"))
+    rows.run(args, list(table()), at_once=4, programs=("pacemakerd", "crm_mon", "sbd",
+                                                       "corosync-qdevice", "corosync-qnetd"))

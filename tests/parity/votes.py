@@ -8,7 +8,7 @@ from hosts import ARBITER
 TIE_BREAKER = "auto_tie_breaker: 1"
 
 
-def device(algorithm):
+def device(algorithm, more=""):
     votes = "votes: 1\n" if algorithm == "ffsplit" else ""
-    return (f"device {{\nmodel: net\n{votes}net {{\nhost: {netns.PREFIX}.{ARBITER}\n"
+    return (f"device {{\nmodel: net\n{votes}{more}net {{\nhost: {netns.PREFIX}.{ARBITER}\n"
             f"algorithm: {algorithm}\ntls: off\n}}\n}}")

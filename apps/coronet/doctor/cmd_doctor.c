@@ -166,13 +166,13 @@ static int run(const char *path, uint32_t nodeid)
 		err = cn_conf_load(path, &l.env, &l.diags, &l.tree, &l.conf);
 	}
 	if (err == 0) {
-		bool addresses_ok = report_addresses(&l.diags);
+		bool conf_ok = report_addresses(&l.diags);
 
-		addresses_ok &= cn_doctor_links(&l.conf, stdout) == 0;
-		addresses_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
-		addresses_ok &= cn_doctor_frames(&l.conf, stdout) == 0;
-		cn_doctor_patience(&l.conf, stdout);
-		status = examine(&l.conf) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
+		conf_ok &= cn_doctor_links(&l.conf, stdout) == 0;
+		conf_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
+		conf_ok &= cn_doctor_frames(&l.conf, stdout) == 0;
+		conf_ok &= cn_doctor_patience(&l.conf, "", stdout) == 0;
+		status = examine(&l.conf) == CN_CMD_OK && conf_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&l.diags, err);
 	}

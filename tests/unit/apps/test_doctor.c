@@ -12,8 +12,10 @@
 
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_patience.h"
 #include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
+#include "controlplane/config/conf.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -113,6 +115,32 @@ static uint32_t examine(const struct cn_doctor_patient *p)
 	n = cn_doctor_examine(p, f);
 	(void)fclose(f);
 	return n;
+}
+
+static uint32_t examine_patience(uint32_t patience_ms)
+{
+	static struct cn_conf conf = {.n_nodes = 3, .detector.short_patience_ms = 3000};
+	FILE *f = fmemopen(said, sizeof said, "w");
+	uint32_t n;
+
+	assert_non_null(f);
+	conf.detector.patience_ms = patience_ms;
+	n = cn_doctor_patience(&conf, root, f);
+	(void)fclose(f);
+	return n;
+}
+
+static void cn_doctor_patience__short_beside_sbd_without_disk__to_be_fixed(void **state)
+{
+	(void)state;
+	put("/etc/default/sbd", "#SBD_DEVICE=/dev/sdb\nSBD_DEVICE=\"\"");
+	assert_int_equal(examine_patience(3000), 0);
+	put("/etc/systemd/system/pacemaker.service.requires/sbd.service", "");
+	assert_int_equal(examine_patience(3000), 1);
+	assert_non_null(strstr(said, "`patience: corosync`"));
+	assert_int_equal(examine_patience(8330), 0);
+	put("/etc/default/sbd", "SBD_DEVICE=\"/dev/sdb\"");
+	assert_int_equal(examine_patience(3000), 0);
 }
 
 static void cn_doctor_examine__real_time_budget__found_for_a_spinning_thread(void **state)
@@ -572,6 +600,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__healthy__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__real_time_budget__found_for_a_spinning_thread),
 		ON_A_HOST(cn_doctor_examine__one_thing_wrong__found_with_what_helps),
+		ON_A_HOST(cn_doctor_patience__short_beside_sbd_without_disk__to_be_fixed),
 		ON_A_HOST(cn_doctor_examine__device__driver_and_iommu),
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),

@@ -52,11 +52,11 @@ HEADLINE = [
     Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
          MESSAGES),
     Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
-    Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
+    Pair("A daemon is killed", "pause, short patience", "failover", failover.KILLED_BY_DEFAULT,
          failover.PAUSE),
     Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
          MEGABYTES),
-    Pair("A host falls silent", "time without delivery", "failover",
+    Pair("A host falls silent", "pause, short patience", "failover",
          failover.on(3, failover.SILENT), failover.PAUSE),
     *DURABLE,
     Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
@@ -87,7 +87,8 @@ CONTESTED = [
     Pair("Without a sync, libraft's 99th percentile is {} lower", "",
          "durable-variants", replicas.UNSYNCED, P99, "libraft"),
     Pair("When the leader's host falls silent, etcd commits again after {theirs} and Coronet after "
-         "{ours}, with default timeouts", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
+         "{ours}, with default timeouts and the short patience", "",
+         "leader", leader.SILENT, replicas.PAUSE, "etcd"),
     Pair("In an idle ring of 32 nodes, Corosync sends {} fewer bytes, as Coronet adds heartbeats",
          "", "large", "32 nodes", large.IDLE_SENT),
     Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
@@ -175,7 +176,7 @@ def failover_lines(results: Results) -> str | None:
     silent = panel(results, failover.PAUSE,
                    [("failover", failover.on(n, failover.SILENT)) for n in sizes])
     return lines("Time without delivery after a failure",
-                 "Milliseconds, with default settings; lower is better.",
+                 "Milliseconds; Coronet has the short patience. Lower is better.",
                  {failover.KILLED.capitalize(): {
                      series: [*first, *(seconds and seconds * 1e3 for seconds in larger[series])]
                      for series, first in killed.items()},
@@ -185,7 +186,8 @@ def failover_lines(results: Results) -> str | None:
 
 def large_lines(results: Results) -> str | None:
     points = [("large", large.of(n)) for n in large.SIZES]
-    return lines("Large clusters on one machine", "Seconds, over encrypted knet; lower is better.",
+    return lines("Large clusters on one machine",
+                 "Seconds, over encrypted knet, with the short patience; lower is better.",
                  {split_unit(figure)[0].capitalize(): panel(results, figure, points)
                   for figure in (large.START, large.PAUSE)},
                  plot.Axes("nodes", {float(n): str(n) for n in large.SIZES}, True))

@@ -46,7 +46,8 @@ CONDITIONS = (
     "configuration, all encrypted. DPDK is two embedded nodes on the virtual device memif; its "
     "kill is of a daemon on AF_XDP. RDMA is three daemons on soft RoCE in an emulated QEMU guest, "
     "which shows that it works, not how fast a card is. DPDK and RDMA encrypt only long messages, "
-    "with AES-GCM.")
+    "with AES-GCM. Coronet's kills have `patience: short`; under Corosync's name it waits as long "
+    "as Corosync.")
 
 
 def cell(results: Results, name: str, case: str, system: str, figure: str) -> str:

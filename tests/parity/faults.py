@@ -158,14 +158,21 @@ def restart(node, seconds):
     return fault
 
 
+def restart_and_wait(node, seconds):
+    """As restart(), and then waits until sbd's fence has taken effect."""
+    def fault(hosts):
+        restart(node, seconds)(hosts)
+        hosts.sleep(LONG)  # with the aftermath, beyond stonith-watchdog-timeout
+    return fault
+
+
 def restart_under_pacemaker(of_dc, seconds):
     """As restart(), on the DC's node or on another, after the resource has moved there."""
     def fault(hosts):
         dc = hosts.coordinator()
         node = dc if of_dc else max(set(hosts.nodes) - {dc})
         hosts.move_resource(node)
-        restart(node, seconds)(hosts)
-        hosts.sleep(LONG)  # with the aftermath, beyond stonith-watchdog-timeout
+        restart_and_wait(node, seconds)(hosts)
     return fault
 
 

@@ -282,7 +282,7 @@ STAGES = ((
     Suite("mutants", "ci", "the simulator must find deliberate protocol faults"),
     Suite("fuzz", "ci", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),
-    Suite("spin", "ci", "Promela models of replicas and leases", ("spin",)),
+    Suite("spin", "ci", "Promela models of replicas, leases and offers", ("spin",)),
 ), (
     Suite("asan", "ci", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),

@@ -12,6 +12,7 @@ local services = require("coronet_services")
 local M = {}
 
 local f = reader.fields("coronet.packing", "Packed messages", {
+    invited = {"uint32", "Member that may offer the next frame (0: none)"},
     fragmented = {"uint8", "Last message continues (fragment number)"},
     continuation = {"uint8", "First message is continued (fragment number)"},
     count = {"uint16", "Messages"},
@@ -74,7 +75,7 @@ end
 -- Consumes the payload of `frame`, a result of M.frame().
 function M.dissect(r, parent, packet, frame)
     local tree = r:subtree(parent, f.tree)
-    r:skip(4) -- version and type, both 0
+    r:add(tree, f.invited) -- Corosync's version and type, both 0
     local continues = r:add(tree, f.fragmented) ~= 0
     local is_continued = r:add(tree, f.continuation) ~= 0
     local count = r:add(tree, f.count)

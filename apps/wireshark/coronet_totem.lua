@@ -7,13 +7,16 @@ local direct = require("coronet_direct")
 local packing = require("coronet_packing")
 local progress = require("coronet_progress")
 local reader = require("coronet_reader")
+local services = require("coronet_services")
 
 local M = {}
 
 local LITTLE_ENDIAN, BIG_ENDIAN = "\x70\xc0\x03", "\xc0\x70\x03" -- magic and version
 local TOKEN, MCAST, MERGE_DETECT, JOIN, COMMIT, HOLD_CANCEL = 0, 1, 2, 3, 4, 5
 -- Values of the header's `encapsulated` byte.
-local RECOVERY, PARKED, HANDOVER, HANDOVER_ASK = 1, 3, 5, 6
+local RECOVERY, PARKED, HANDOVER, HANDOVER_ASK, OPEN_OFFER = 1, 3, 5, 6, 7
+local OFFER = 0x80 -- a flag of PARK
+local REMARKS = {[RECOVERY] = " recovery", [OPEN_OFFER] = " open offer"}
 local COMMIT_MEMBER_LEN = 24
 
 local f = reader.fields("coronet.totem", "Totem", {
@@ -61,7 +64,9 @@ local f = reader.fields("coronet.totem", "Totem", {
         {0x08, "want", "Sender wants the token"},
         {0x10, "rotate", "Sender wants the token to rotate"},
         {0x20, "handover", "Hands the token over"},
-        {0x40, "relay", "Relays the token to the node that it lists"}}},
+        {0x40, "relay", "Relays the token to the node that it lists"},
+        {0x80, "offer", "Offers a message as the next frame"}}},
+    offer_len = {"uint32", "Length of the offered message"},
 })
 M.fields = f
 
@@ -94,7 +99,7 @@ end
 
 local function mcast(r, tree, packet, header)
     local parked = header.subtype >= PARKED and header.subtype <= HANDOVER_ASK
-    r:add(tree, f.origin)
+    local origin = r:add(tree, f.origin)
     local seq = r:add(tree, f.seq)
     r:add(tree, parked and f.stamp or f.sender_seq)
     local ring = r:add_ring_id(tree, f.ring)
@@ -105,7 +110,8 @@ local function mcast(r, tree, packet, header)
     end
     r:add(tree, f.guarantee)
     packet:summarise(tree, "MCAST ring=%s seq=%d%s", ring, seq,
-        parked and " parked" or header.subtype == RECOVERY and " recovery" or "")
+        parked and (origin == header.node and " parked" or " accepted offer") or
+        REMARKS[header.subtype] or "")
 
     local frame = packing.frame(packet, ring, seq, header.node)
     if frame.first_seen ~= packet.pinfo.number then
@@ -153,7 +159,7 @@ local function commit(r, tree, packet)
     end
 end
 
-local function park(r, tree, packet)
+local function park(r, tree, packet, header)
     local ring = r:add_ring_id(tree, f.ring)
     local flags = r:add(tree, f.park)
     r:add(tree, f.token_seq)
@@ -165,12 +171,15 @@ local function park(r, tree, packet)
     packet:summarise(tree, "PARK ring=%s seq=%d aru=%d%s", ring, seq, aru,
         reader.flag_names(f.park, flags))
     r:add_list(tree, f.rtr, (r:add(tree, f.rtr_count)))
+    if flags % (2 * OFFER) >= OFFER then
+        services.dissect(r:sub(r:add(tree, f.offer_len)), header.parent, packet, header.node)
+    end
 end
 
 -- Coronet's own packets pose as HOLD CANCEL, which Corosync ignores if it is for another ring.
 local function hold_cancel(r, tree, packet, header)
     if header.subtype == PARKED then
-        park(r, tree, packet)
+        park(r, tree, packet, header)
     elseif header.subtype == progress.SUBTYPE then
         r:skip(12) -- an empty ring id
         progress.dissect(r, header.parent, packet, header)

@@ -6,6 +6,7 @@
 #include "controlplane/membership/evs.h"
 
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/open_offer.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
@@ -40,6 +41,9 @@ enum cn_verdict cn_evs_store_late(struct cn_memb *m)
 	}
 	if (!cn_pack_wire_is_valid(m->frame, CN_WIRE_MCAST_LEN, m->in.mcast.foreign)) {
 		return CN_DROP_PACK; /* the recovery brings a sound copy */
+	}
+	if (cn_open_offer_is_owed(m) && cn_open_offer_is_refuted(m, &m->in.mcast)) {
+		return CN_DROP_STALE;
 	}
 	v = store(m->old, m->frame, m->in.mcast.seq);
 	if (v == CN_OK) {
@@ -108,6 +112,21 @@ static bool carries_old(const struct cn_memb *m, const struct cn_frame *f, uint3
 	return true;
 }
 
+/** Moves what frame `at` of `ring` carries to its place `seq` in the old ring, if that is free. */
+static void move_back(struct cn_memb *m, struct cn_ring *ring, uint32_t at, uint32_t seq)
+{
+	struct cn_frame *f;
+
+	if (!cn_window_in_bounds(&m->old->win, seq) || cn_window_get(&m->old->win, seq) != NULL) {
+		return;
+	}
+	f = cn_window_take(&ring->win, at);
+	strip(f, CN_WIRE_MCAST_LEN);
+	enum cn_verdict v = store(m->old, f, seq);
+	cn_assert(v == CN_OK);
+	m->stats.recovered++;
+}
+
 uint32_t cn_evs_absorb(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
 {
 	uint32_t n = last - ring->win.low;
@@ -127,17 +146,26 @@ uint32_t cn_evs_absorb(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
 			continue;
 		}
 		highest = at;
-		if (!carries_old(m, f, &seq) || !cn_window_in_bounds(&m->old->win, seq) ||
-			cn_window_get(&m->old->win, seq) != NULL) {
-			continue;
+		if (carries_old(m, f, &seq) && !cn_open_offer_is_in(f)) {
+			move_back(m, ring, at, seq);
 		}
-		f = cn_window_take(&ring->win, at);
-		strip(f, CN_WIRE_MCAST_LEN);
-		enum cn_verdict v = store(m->old, f, seq);
-		cn_assert(v == CN_OK);
-		m->stats.recovered++;
 	}
 	return highest;
+}
+
+void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
+{
+	uint32_t seq;
+
+	for (uint32_t at = last; at != ring->win.low; at--) {
+		const struct cn_frame *f = cn_window_get(&ring->win, at);
+
+		if (f != NULL && cn_open_offer_is_in(f) && carries_old(m, f, &seq) &&
+			seq == m->old->high_seq + 1) {
+			move_back(m, ring, at, seq);
+			return;
+		}
+	}
 }
 
 static void list_copy(uint32_t *dst, uint32_t *ret_n, const struct cn_proc_set *s)

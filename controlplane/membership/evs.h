@@ -69,6 +69,14 @@ uint32_t cn_evs_safe(
 uint32_t cn_evs_absorb(struct cn_memb *m, struct cn_ring *ring, uint32_t last);
 
 /**
+ * After a complete recovery and cn_evs_absorb(): moves the open offer that follows the old ring's
+ * highest frame to that ring, if `ring` carries one up to `last`. See open_offer.h.
+ *
+ * @role control
+ */
+void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last);
+
+/**
  * Fills the install object of the recovered ring. The old ring (m->old) goes with it.
  *
  * @param ring the new ring, as the data plane is to run it

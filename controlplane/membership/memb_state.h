@@ -64,6 +64,8 @@ struct cn_memb_recovery {
 	uint32_t flag_count;     /**< tokens in a row with retrans_flg 0 */
 	uint32_t install_seq;    /**< token's seq at the second of these */
 	uint32_t rotations;      /**< tokens in a row whose aru covers install_seq */
+	bool offer_unsent;       /**< our open offer is still to be sent; `backlog` counts it */
+	bool offer_owed;         /**< an earlier attempt may have delivered it; open_offer.h */
 	bool originated;         /**< as representative: the first token has been sent */
 	bool flag_set;           /**< we have set the token's retrans_flg */
 	uint32_t flag_seq;       /**< token's seq when it last came with a flag set by others */

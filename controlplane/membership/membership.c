@@ -201,6 +201,7 @@ const char *cn_memb_cause_name(enum cn_memb_cause c)
 		[CN_CAUSE_DISK_DONE] = "the ring id is on this node's disk",
 		[CN_CAUSE_FAILURE] = "token lost with a failed member",
 		[CN_CAUSE_DETECTOR] = "the failure detector changed the member list",
+		[CN_CAUSE_OWED_OFFER] = "this node must first deliver a message by itself",
 		[CN_CAUSE_DISK_FAILED] = "this node's disk cannot store the ring id",
 	};
 	const char *name = (size_t)c < CN_ARRAY_LEN(names) ? names[c] : NULL;

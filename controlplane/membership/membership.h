@@ -108,8 +108,9 @@ enum cn_memb_cause {
 	CN_CAUSE_DISK_DONE = 24,   /**< now it has */
 	CN_CAUSE_DISK_FAILED = 25, /**< it cannot: the next ring does not wait for it */
 	CN_CAUSE_DETECTOR = 26,
-	CN_CAUSE_FAILURE =
-		27 /**< the same, as a member has failed; only the host tells them apart */
+	/** The same, as a member has failed; only the host tells them apart. */
+	CN_CAUSE_FAILURE = 27,
+	CN_CAUSE_OWED_OFFER = 28 /**< see open_offer.h */
 };
 
 struct cn_effect {

@@ -13,6 +13,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/open_offer.h"
 #include "controlplane/membership/proposed.h"
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/deliver.h"
@@ -76,6 +77,9 @@ enum cn_verdict cn_recovery_enter(struct cn_memb *m)
 	cn_evs_transitional(m, c, &m->r.trans);
 	m->r.safe = cn_evs_safe(m, c, &m->r.trans);
 	plan(m);
+	m->r.offer_unsent = cn_open_offer_exists(m);
+	m->r.offer_owed = cn_open_offer_is_owed(m);
+	m->r.backlog += m->r.offer_unsent;
 	m->disk_late = !cn_ring_seq_usable(m);
 	if (!m->disk_late) {
 		cn_commit_send(m);
@@ -222,6 +226,12 @@ static struct cn_frame *op_recovery_next(void *env)
 	struct cn_memb *m = env;
 	struct cn_frame *f = NULL;
 
+	if (m->r.offer_unsent) {
+		f = cn_open_offer_frame(m);
+		m->r.offer_unsent = f == NULL;
+		m->r.backlog -= f != NULL;
+		return f;
+	}
 	while (m->r.backlog != 0 && f == NULL) {
 		uint32_t seq = m->r.next;
 		const struct cn_frame *inner = sendable(m, seq);
@@ -458,6 +468,7 @@ static void install(struct cn_memb *m)
 	uint32_t last = cn_evs_absorb(m, ring, ring->aru);
 	struct cn_ring *to = begin_behind(m, ring, last);
 
+	cn_evs_absorb_offer(m, ring, last);
 	cn_memb_out_bury(m, ring);
 	cn_evs_install(m, in, to);
 	m->r.install = NULL;
@@ -521,6 +532,14 @@ static void lost(struct cn_memb *m)
 	gather(m, cause, 0);
 }
 
+/** Leaves the others before we have a frame that contradicts the offer which we owe. */
+static void stay_apart(struct cn_memb *m)
+{
+	abandon(m, cn_totem_release(m->rec));
+	m->failed_to_recv = cn_proc_set_add(&m->failed, m->conf.totem.me);
+	gather(m, CN_CAUSE_OWED_OFFER, 0);
+}
+
 /* Acts on what the operations noted during a call of the core. */
 static void settle(struct cn_memb *m)
 {
@@ -575,7 +594,11 @@ enum cn_verdict cn_recovery_mcast(struct cn_memb *m, const struct cn_memb_event 
 	}
 	if (m->in.mcast.recovery && m->frame->len >= 2 * CN_WIRE_MCAST_LEN &&
 		cn_wire_inner_decode(m->frame->data, m->frame->total, &inner) == CN_OK &&
-		cn_ring_id_equal(&inner.ring, &m->old_id)) {
+		cn_ring_id_equal(&inner.ring, &m->old_id) && !cn_open_offer_is_in(m->frame)) {
+		if (m->r.offer_owed && cn_open_offer_is_refuted(m, &inner)) {
+			stay_apart(m);
+			return CN_DROP_STATE;
+		}
 		bit = known_bit(inner.seq);
 	}
 	v = to_core(m);

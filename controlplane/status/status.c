@@ -65,6 +65,7 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(state, CN_STATE_N - 1),
 		AT_MOST(quorum, CN_STATUS_QUORUM_N - 1),
 		AT_MOST(safe_delivery, 1),
+		AT_MOST(hot_ring, 1),
 		AT_MOST(window_bound, CN_STATUS_BOUND_N - 1),
 		AT_MOST(change.joined.n, CN_NODES_MAX),
 		AT_MOST(change.left.n, CN_NODES_MAX),

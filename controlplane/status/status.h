@@ -208,6 +208,7 @@ struct cn_status {
 	struct cn_status_absent absent;
 
 	struct cn_status_file file;
+	uint32_t hot_ring; /**< every member polls */
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

@@ -72,6 +72,7 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	s->failed = src->failed;
 	s->history = src->past;
 	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
+	s->hot_ring = (src->limits.features & CN_FEATURE_HOT) != 0;
 	s->stalled_percent =
 		(uint32_t)cn_stats_page_value(src->counters, "core.stalled_percent", 0);
 	s->late_behind = (uint32_t)cn_stats_page_value(src->counters, "srp.late_behind", 0);

@@ -6,15 +6,25 @@
 
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/instance.h"
+#include "dataplane/totem/offer.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
+#include "rings/base/mutant.h"
 
 /** Delivers one old frame. */
 static void old_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
 {
 	t->in->old->high_delivered = seq;
 	cn_deliver_frame(t, seq, f);
+}
+
+/** In the regular configuration all members have one frame for each number. Those that are gone may
+ * have another one for an open offer's number, so it waits for the transitional configuration. */
+static bool is_open_offer(const struct cn_frame *f)
+{
+	return f->len > CN_PACKET_KIND_AT && f->data[CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER &&
+	       !CN_MUTANT(open_offer_regular);
 }
 
 /** Old frames up to the first hole, or the first SAFE one that may be missing somewhere. */
@@ -26,7 +36,8 @@ static bool deliver_old(struct cn_totem *t)
 		uint32_t seq = old->high_delivered + 1;
 		const struct cn_frame *f = cn_window_get(&old->win, seq);
 
-		if (f == NULL || cn_deliver_must_wait(t, seq, f, t->in->old_safe)) {
+		if (f == NULL || cn_deliver_must_wait(t, seq, f, t->in->old_safe) ||
+			is_open_offer(f)) {
 			break;
 		}
 		if (!cn_deliver_ready(t)) {
@@ -175,6 +186,9 @@ void cn_install_begin(struct cn_totem *t, struct cn_install *in, cn_ns now)
 	cn_assert(t->ring == NULL && t->in == NULL && !t->conf.recovery && r->me == t->conf.me);
 	cn_pack_rx_slots(&t->rx, in->slots, in->slots != NULL ? in->n_slots : 0);
 	t->prev_id = in->old != NULL ? in->old->id : (struct cn_ring_id){0};
+	if (in->old != NULL && in->old->offer.state == CN_OFFER_OPEN) {
+		cn_offer_settle(t, in->old);
+	}
 	cn_instance_begin(t, r);
 	t->at = in->old != NULL ? in->old : r;
 	t->in = in;

@@ -132,6 +132,12 @@ static inline void cn_instance_begin(struct cn_totem *t, struct cn_ring *r)
 		.window_size = t->conf.window_size, .max_messages = t->conf.max_messages};
 }
 
+/** @return true if every member of the running ring polls. */
+static inline bool cn_instance_is_hot(const struct cn_totem *t)
+{
+	return (t->ring->limits.features & CN_FEATURE_HOT) != 0;
+}
+
 /** Notes a sign of life: a frame that is new, or the token at our own visit. */
 static inline void cn_instance_seen(struct cn_totem *t, uint32_t from, cn_ns now)
 {

@@ -6,6 +6,7 @@
 #include "dataplane/totem/park.h"
 
 #include "dataplane/totem/fcc.h"
+#include "dataplane/totem/offer.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
@@ -135,6 +136,7 @@ bool cn_park_try(struct cn_totem *t, struct cn_token *tok, uint32_t sent, bool r
 	cn_send_unsent(t, 0);
 	activate(t, tok->token_seq, now);
 	cn_park_become(t, CN_PARK_ELSEWHERE, CN_PARK_HERE);
+	t->park.former_holder = r->next;
 	t->stats.token_parked++;
 	r->token_loss_at = now + t->conf.token_ns;
 	cn_park_round_begin(t, now); /* tells the members that they have to ask for the token */
@@ -221,6 +223,8 @@ static void take_packet(
 		if ((m->flags & CN_PARK_HOLDER) != 0 && m->token_seq == t->ring->token_seq) {
 			holder_asks(t, m->nodeid, now);
 		}
+	} else if (m->offer != NULL && p->state == CN_PARK_HERE && cn_instance_is_hot(t)) {
+		cn_offer_receive(t, m, now);
 	}
 }
 
@@ -296,6 +300,7 @@ void cn_park_on_trailer(
 	cn_park_wire_trailer_decode(f, h, &m);
 	if (m.target == t->ring->me) {
 		(void)receive(t, &m, now); /* the frame's messages stand, whatever the verdict */
+		t->park.bursts += t->park.state == CN_PARK_HERE && h->nodeid == t->ring->me;
 	}
 }
 
@@ -324,6 +329,9 @@ static void take_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, bool as
 		p->handover_retry.at = 0;
 	}
 	cn_park_wanted(t, peer, false);
+	if (CN_UNLIKELY(h->nodeid != h->system_from) && peer_of(t, h->nodeid) != NULL) {
+		cn_park_wanted(t, peer_of(t, h->nodeid), false); /* its offer was accepted */
+	}
 	t->stats.token_holder = h->system_from;
 	t->ring->token_loss_at = now + t->conf.token_ns;
 	if (asks) {
@@ -383,13 +391,13 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 		}
 		due_at = earlier(earlier(CN_NEVER, &p->handover_retry), &p->want_retry);
 	}
-	if (cn_park_ack_is_due(t)) {
+	if (cn_park_ack_is_due(t) || cn_park_retry_due(&p->ack.retry, now)) {
 		cn_park_ack_send(t, now);
 	}
 	if (p->notice_due) {
 		cn_park_say(t, 0, 0, now);
 	}
-	p->due_at = due_at;
+	p->due_at = earlier(due_at, &p->ack.retry);
 }
 
 void cn_park_check(const struct cn_totem *t)

@@ -10,6 +10,8 @@
  *   park_round.c     rounds of acknowledgements, and what is stable
  *   park_handover.c  asking for the token and handing it over
  *   park_packet.c    sending PARK packets; acknowledging and retransmitting
+ *   park_timers.c    retransmit timeouts, and the pace of a hot ring's rounds
+ *   offer.c          a message that travels with the request for the token
  *
  * @source docs/internals/protocol.md, "The parked token"
  */

@@ -6,6 +6,7 @@
  * that the token has arrived. The first copy rides in the holder's last frame if it can, so that a
  * request or an answer is one datagram.
  */
+#include "dataplane/totem/offer.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
@@ -13,6 +14,8 @@
 
 /** Turns with the same member after which the token leaves with our message, unasked. */
 #define TURNS_TO_PREDICT 2u
+/** The same for a hot ring, where two that send at random must not be taken for a dialogue. */
+#define HOT_TURNS_TO_PREDICT 8u
 /** Retransmissions of a HANDOVER after which its direct path is taken to be broken. */
 #define RETRIES_TO_RELAY 2u
 /**
@@ -20,6 +23,34 @@
  * across the wrap two numbers compare rightly only within CN_SEQ_SHIFT.
  */
 #define ANNOUNCE_EVERY (CN_SEQ_SHIFT / 64)
+
+static uint32_t turns_to_predict(const struct cn_totem *t)
+{
+	return cn_instance_is_hot(t) ? HOT_TURNS_TO_PREDICT : TURNS_TO_PREDICT;
+}
+
+/**
+ * Asks for the token with a message, if this node is invited to. A member in a dialogue makes no
+ * offer: it has to hold the token once to send it along with its message, which halves the
+ * datagrams.
+ *
+ * @return false if it has sent nothing
+ */
+static bool want_with_offer(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park_packet m;
+
+	if (!cn_instance_is_hot(t) || now - t->park.asked_at >= t->lease_ns ||
+		t->park.turns == HOT_TURNS_TO_PREDICT) {
+		return false;
+	}
+	cn_park_packet_init(t, 0, 0, now, &m);
+	if (!cn_offer_make(t, &m)) {
+		return false;
+	}
+	cn_park_packet_send(t, &m);
+	return true;
+}
 
 void cn_park_want(struct cn_totem *t, cn_ns now)
 {
@@ -32,6 +63,9 @@ void cn_park_want(struct cn_totem *t, cn_ns now)
 	}
 	cn_park_retry_arm(t, &p->want_retry, now);
 	t->stats.park_retx += !first;
+	if (first && want_with_offer(t, now)) {
+		return;
+	}
 	/* A holder that has just asked all members hands a lease over with the token. */
 	if (first && now - p->asked_at < t->lease_ns / 2) {
 		cn_park_say(t, 0, 0, now);
@@ -86,16 +120,23 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 		cn_park_wire_trailer_append(&p->handover, f);
 		t->stats.frame_handovers++;
 	}
+	if (f != NULL && cn_instance_is_hot(t)) {
+		cn_offer_invite(t, t->ring->me);
+	}
 	cn_send_unsent(t, 0);
 	if (f == NULL) {
 		cn_park_packet_send(t, &p->handover);
 	}
 	cn_park_retry_arm(t, &p->handover_retry, now);
+	if (cn_instance_is_hot(t)) {
+		/* Only the new holder's first round may show that the token has arrived. */
+		p->handover_retry.at += cn_park_hot_interval(t);
+	}
 	t->stats.token_handovers++;
 	t->stats.token_holder = p->handover.target;
 }
 
-void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now)
+void cn_park_pass(struct cn_totem *t, bool sent, cn_ns now)
 {
 	const struct cn_ring *r = t->ring;
 	struct cn_park *p = &t->park;
@@ -108,9 +149,9 @@ void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now)
 			cn_assert(idx < r->n_members); /* n_wants counts such peers */
 		}
 		p->turns = r->members[idx] == p->handover.target ? p->turns : 0;
-		p->turns = p->bursts == 1 ? CN_MIN(p->turns + 1, TURNS_TO_PREDICT) : 0;
+		p->turns = p->bursts == 1 ? CN_MIN(p->turns + 1, turns_to_predict(t)) : 0;
 		hand_over(t, idx, now);
-	} else if (sent && p->turns == TURNS_TO_PREDICT) {
+	} else if (sent && p->turns == turns_to_predict(t)) {
 		hand_over(t, cn_ring_index(r, p->handover.target), now);
 	}
 }
@@ -160,6 +201,10 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 		cn_park_ack_owe(t, m->nodeid, now);
 		return;
 	}
+	if (cn_offer_awaits_frame(t, m) && !CN_MUTANT(token_before_offer)) {
+		cn_park_ack_owe(t, m->nodeid, now); /* asks for that frame */
+		return;
+	}
 	if (m->seq == p->handover.seq) {
 		p->turns = 0; /* the member that we gave the token to had nothing to send */
 	}
@@ -168,6 +213,8 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 	p->seq = m->seq;
 	p->lease_from = CN_MAX(p->lease_from, cn_park_stamp_time(m->echo, now));
 	p->bursts = 0;
+	p->busy_at = now;
+	p->former_holder = m->nodeid;
 	p->asked_here = false;
 	p->want_retry.at = 0;
 	p->handover_retry.at = 0;

@@ -9,6 +9,7 @@
  * round frees those, however long it takes.
  */
 #include "dataplane/totem/flow.h"
+#include "dataplane/totem/offer.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
@@ -94,8 +95,7 @@ static bool is_round_due(const struct cn_totem *t, cn_ns now)
 	       unasked >= CN_MIN(r->limits.window_size, r->win.max_held) / 4;
 }
 
-/** Writes our timestamp and what is stable into the n newest frames; the last may begin a round. */
-static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
+static CN_ALWAYS_INLINE void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 	uint32_t stamp = cn_park_stamp(now);
@@ -121,6 +121,34 @@ static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 	if (asks) {
 		cn_park_round_begin(t, now);
 	}
+	if (cn_instance_is_hot(t)) {
+		t->park.busy_at = now;
+		cn_offer_invite(t, t->park.former_holder);
+	}
+}
+
+void cn_park_stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
+{
+	stamp_frames(t, n, now);
+}
+
+/**
+ * Is a member late with its acknowledgement? Then the token must not be handed over, which would
+ * hide that from the next holder. A hot ring asks again much sooner than that is a reason to
+ * rotate.
+ */
+static bool is_round_overdue(const struct cn_totem *t, cn_ns now)
+{
+	const struct cn_park *p = &t->park;
+
+	return p->open.at != 0 && p->open_retry.count != 0 &&
+	       (!cn_instance_is_hot(t) || now - p->open.at >= t->lease_ns / 2);
+}
+
+bool cn_park_may_number_for_others(const struct cn_totem *t, cn_ns now)
+{
+	return (covers(t, t->park.lease_from, now) || CN_MUTANT(offer_without_lease)) &&
+	       room(t) != 0 && !is_round_overdue(t, now) && !cn_park_objects(t, now);
 }
 
 /** Numbers what window and lease allow; cn_send_unsent() sends it. @return frames numbered */
@@ -142,6 +170,24 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 	return n;
 }
 
+/** Alone, a holder needs no lease. */
+static bool keeps_lease(const struct cn_totem *t)
+{
+	return cn_instance_is_hot(t) && t->ring->n_members > 1 && !CN_MUTANT(hot_lease_lapses);
+}
+
+/**
+ * When a hot ring's next round begins. Rounds go on while nobody sends, so that the next message
+ * finds a running lease and a path that is still in the caches. While frames follow each other
+ * closely, the next one shows a loss, and a round would only delay it.
+ */
+static cn_ns next_hot_round(const struct cn_totem *t)
+{
+	const struct cn_park *p = &t->park;
+
+	return CN_MAX(p->asked_at + cn_park_hot_interval(t), p->busy_at + t->conf.hot_ns);
+}
+
 /**
  * When a round has to begin although no frame leaves that could ask. The one after the last frame
  * finds out whether that was lost, or the notice that a SAFE frame is stable.
@@ -155,7 +201,7 @@ static cn_ns next_round(const struct cn_totem *t)
 	if (!settled && !CN_MUTANT(tail_unasked)) {
 		at = cn_ns_min(at, CN_MAX(p->last.at, p->lease_from) + t->lease_ns);
 	}
-	return at;
+	return keeps_lease(t) ? cn_ns_min(at, next_hot_round(t)) : at;
 }
 
 /**
@@ -209,14 +255,15 @@ static cn_ns keep(struct cn_totem *t, bool sent, bool waiting, cn_ns now)
 
 /**
  * Has nothing happened for a keepalive interval since our own round? Then the next member does the
- * next one. So an idle ring uses every path in turn, and a broken one does not go unnoticed.
+ * next one. So an idle ring uses every path in turn, and a broken one does not go unnoticed. A hot
+ * ring leaves that to the heartbeats, and its token stays with the last sender.
  */
 static bool is_idle(const struct cn_totem *t, cn_ns now)
 {
 	const struct cn_park *p = &t->park;
 
 	return now - p->asked_at >= t->keepalive_ns && p->asked_here && p->open.at == 0 &&
-	       t->ring->stable == p->seq && t->ring->n_members > 1;
+	       t->ring->stable == p->seq && t->ring->n_members > 1 && !keeps_lease(t);
 }
 
 cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
@@ -243,15 +290,13 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 		waiting = cn_park_mark_waiting(t, now);
 	}
 	wanted = p->n_wants != 0;
-	/* A hand-over would also hide an overdue round from the next holder. */
-	if (wanted &&
-		(p->n_wants > 1 || waiting || (p->open.at != 0 && p->open_retry.count != 0))) {
+	if (wanted && (p->n_wants > 1 || waiting || is_round_overdue(t, now))) {
 		cn_send_unsent(t, 0);
 		cn_park_rotate(t, now);
 		return CN_NEVER;
 	}
 	if (!waiting && (sent || wanted)) {
-		cn_park_offer(t, sent, now);
+		cn_park_pass(t, sent, now);
 	}
 	if (t->unsent != 0) {
 		cn_send_unsent(t, 0);

@@ -8,10 +8,6 @@
 #include "dataplane/totem/token_stats.h"
 #include "rings/base/mutant.h"
 
-/** Shortest retransmit timeout, and the most times that it doubles. */
-#define RETRY_MIN   CN_US(50)
-#define BACKOFF_MAX 16u
-
 void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now,
 	struct cn_park_packet *ret)
 {
@@ -30,6 +26,7 @@ void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t fla
 	ret->stamp = cn_park_stamp(now);
 	ret->echo = 0;
 	ret->n_missing = 0;
+	ret->offer = NULL;
 }
 
 void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
@@ -42,7 +39,7 @@ void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
 	if (t->ring->n_members == 1) {
 		return;
 	}
-	f = t->ops->alloc(t->env, (uint32_t)CN_PARK_WIRE_BYTES(m->n_missing), true);
+	f = t->ops->alloc(t->env, cn_park_wire_len(m), true);
 	if (f == NULL) {
 		t->stats.tx_nobuf++;
 		return;
@@ -59,21 +56,6 @@ void cn_park_say(struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now)
 
 	cn_park_packet_init(t, target, flags, now, &m);
 	cn_park_packet_send(t, &m);
-}
-
-/** The first retransmit timeout: short enough to repair a loss within two leases. */
-static cn_ns first_wait(const struct cn_totem *t)
-{
-	return CN_MAX(CN_MAX(t->lease_ns / 2, 2 * t->park.rtt_ns), RETRY_MIN);
-}
-
-void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now)
-{
-	cn_ns wait;
-
-	retry->count = retry->at != 0 ? retry->count + 1 : 0;
-	wait = first_wait(t) << CN_MIN(retry->count, BACKOFF_MAX);
-	retry->at = now + cn_ns_min(wait, t->conf.retransmit_ns / 2 + 1);
 }
 
 /* Acknowledgements. */
@@ -120,6 +102,23 @@ static void list_missing(struct cn_totem *t, struct cn_park_packet *m)
 	t->stats.mcast_requested += m->n_missing;
 }
 
+/**
+ * A request for frames, or their retransmission, may be lost too. A holder that keeps sending asks
+ * only after half a lease, and all delivery would wait for that. So a hot ring repeats the request.
+ */
+static void repeat_if_partial(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park_retry *retry = &t->park.ack.retry;
+	bool repeats = t->park.ack.partial && cn_instance_is_hot(t) && !CN_MUTANT(request_once);
+
+	if (!repeats || !cn_park_retry_due(retry, now)) {
+		retry->at = 0; /* only the timer's own copies back off */
+	}
+	if (repeats) {
+		cn_park_retry_arm(t, retry, now);
+	}
+}
+
 void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
@@ -132,13 +131,14 @@ void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 	p->ack.due = false;
 	p->ack.partial = m.n_missing != 0;
 	p->ack.awaited = p->ack.partial ? m.missing[m.n_missing - 1] : 0;
+	repeat_if_partial(t, now);
 }
 
 void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
 {
 	struct cn_window *w = &t->ring->win;
 	/* A retransmission goes to all, so it also serves the others that ask at the same time. */
-	uint32_t pause = cn_park_stamp(first_wait(t) / 2);
+	uint32_t pause = cn_park_stamp(cn_park_timeout(t) / 2);
 
 	cn_token_stats_missed(t, m->nodeid, now);
 	for (uint32_t i = 0; i < m->n_missing; i++) {

@@ -59,6 +59,17 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now);
  */
 bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now);
 
+/** @return true if the holder may number a frame now, and give the token away. @role owner of t */
+bool cn_park_may_number_for_others(const struct cn_totem *t, cn_ns now);
+
+/**
+ * Writes our timestamp and what is stable into the n newest frames, which are still unsent. The
+ * last of them may begin a round.
+ *
+ * @role owner of t
+ */
+void cn_park_stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now);
+
 /* park_round.c */
 
 /** Begins a round; the caller sends the packet or frame that asks. @role owner of t */
@@ -96,7 +107,7 @@ static inline void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer,
  * @param sent true if the holder has just numbered frames
  * @role owner of t
  */
-void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now);
+void cn_park_pass(struct cn_totem *t, bool sent, cn_ns now);
 
 /** Hands the token of an idle ring to the next member. @role owner of t */
 void cn_park_move_on(struct cn_totem *t, cn_ns now);
@@ -129,9 +140,6 @@ void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m);
 /** Both in one. @role owner of t */
 void cn_park_say(struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now);
 
-/** A packet was sent once more: sets its timer, for twice as long each time. @role owner of t */
-void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now);
-
 /** Schedules an acknowledgement to this member. @role owner of t */
 void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now);
 
@@ -151,5 +159,19 @@ void cn_park_ack_send(struct cn_totem *t, cn_ns now);
 
 /** Retransmits the frames that a packet lists as missing, at least one. @role owner of t */
 void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
+
+/* park_timers.c */
+
+/** @return the first retransmit timeout. @role owner of t */
+cn_ns cn_park_timeout(const struct cn_totem *t);
+
+/** A round is complete, and its last member took so long to answer. @role owner of t */
+void cn_park_measure(struct cn_totem *t, cn_ns rtt_ns);
+
+/** @return the time between two rounds of a hot ring in which nobody sends. @role owner of t */
+cn_ns cn_park_hot_interval(const struct cn_totem *t);
+
+/** A packet was sent once more: sets its timer, for twice as long each time. @role owner of t */
+void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now);
 
 #endif

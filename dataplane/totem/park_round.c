@@ -175,6 +175,6 @@ void cn_park_round_heard(
 		peer->acked_at = CN_MAX(peer->acked_at, cn_park_stamp_time(m->echo, now));
 	}
 	if (m->target != 0 && tally(t, now) && acks) {
-		t->park.rtt_ns = now - peer->acked_at;
+		cn_park_measure(t, now - peer->acked_at);
 	}
 }

@@ -58,6 +58,7 @@ struct cn_park {
 	cn_ns acked_at;    /**< every member has acknowledged what we sent at this time */
 	cn_ns lease_from; /**< the same, or what an earlier holder sent; the lease runs from here */
 	cn_ns marked_at;  /**< the marked messages were first seen no later than this */
+	cn_ns busy_at;    /**< when we last numbered a frame, or got the token */
 	cn_ns rtt_ns;     /**< to the member that completed the last round */
 
 	/* SAFE frames; park_round.c. */
@@ -69,11 +70,12 @@ struct cn_park {
 	/** The acknowledgement that we send; park_packet.c. */
 	struct {
 		bool due;
-		bool echoes;      /**< `to` has asked, at `echo` of its clock */
-		bool partial;     /**< the last one listed missing frames */
-		uint32_t to;      /**< node id; 0: none yet */
-		uint32_t echo;    /**< timestamp */
-		uint32_t awaited; /**< if partial: the last frame that it listed */
+		bool echoes;                /**< `to` has asked, at `echo` of its clock */
+		bool partial;               /**< the last one listed missing frames */
+		uint32_t to;                /**< node id; 0: none yet */
+		uint32_t echo;              /**< timestamp */
+		uint32_t awaited;           /**< if partial: the last frame that it listed */
+		struct cn_park_retry retry; /**< a hot ring repeats a partial one */
 	} ack;
 
 	/* The token changes hands; park_handover.c. */
@@ -81,6 +83,7 @@ struct cn_park {
 	struct cn_park_retry want_retry;     /**< runs while we want the token */
 	struct cn_park_retry handover_retry; /**< runs until `handover` is known to have arrived */
 	struct cn_park_packet handover;      /**< the last that we sent */
+	uint32_t former_holder;              /**< whom our frames invite to offer; node id */
 	uint32_t bursts;                     /**< times that we have sent since the token came */
 	uint32_t turns; /**< times in a row that we sent once and handover.target followed */
 };
@@ -89,6 +92,8 @@ struct cn_park {
 struct cn_park_history {
 	uint32_t calm_visits; /**< visits in a row that found hardly any demand elsewhere */
 	cn_ns rotate_until;   /**< we object to parking until then, because a round failed */
+	cn_ns rtt_mean_ns;    /**< of our rounds, smoothed */
+	cn_ns rtt_deviation_ns;
 };
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include "dataplane/totem/park_wire.h"
 
+#include "dataplane/totem/ring.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
 
@@ -40,8 +41,18 @@ enum cn_verdict cn_park_wire_decode(const void *data, size_t len, struct cn_park
 	for (uint32_t i = 0; i < m.n_missing; i++) {
 		m.missing[i] = cn_rd_u32(&r);
 	}
+	m.offer = NULL;
+	m.offer_len = (m.flags & CN_PARK_OFFER) != 0 ? cn_rd_u32(&r) : 0;
 	if (!cn_rd_ok(&r)) {
 		return CN_DROP_SHORT;
+	}
+	if ((m.flags & CN_PARK_OFFER) != 0) {
+		if (m.offer_len == 0 || m.offer_len > CN_OFFER_MAX ||
+			m.offer_len != cn_rd_left(&r)) {
+			return CN_DROP_FIELD;
+		}
+		/* A frame has one byte order, and the holder writes its header. */
+		m.offer = h.foreign ? NULL : (const uint8_t *)data + len - m.offer_len;
 	}
 	*ret = m;
 	return CN_OK;
@@ -49,7 +60,7 @@ enum cn_verdict cn_park_wire_decode(const void *data, size_t len, struct cn_park
 
 void cn_park_wire_encode(const struct cn_park_packet *m, void *dst)
 {
-	struct cn_wr w = cn_wr_init(dst, CN_PARK_WIRE_BYTES(m->n_missing));
+	struct cn_wr w = cn_wr_init(dst, cn_park_wire_len(m));
 
 	cn_assert(m->nodeid != 0 && m->n_missing <= CN_WIRE_RTR_MAX);
 	cn_wr_u16(&w, CN_WIRE_MAGIC);
@@ -70,6 +81,10 @@ void cn_park_wire_encode(const struct cn_park_packet *m, void *dst)
 	cn_wr_u32(&w, m->n_missing);
 	for (uint32_t i = 0; i < m->n_missing; i++) {
 		cn_wr_u32(&w, m->missing[i]);
+	}
+	if (m->offer != NULL) {
+		cn_wr_u32(&w, m->offer_len);
+		cn_wr_copy(&w, m->offer, m->offer_len);
 	}
 }
 
@@ -107,4 +122,5 @@ void cn_park_wire_trailer_decode(
 	ret->stamp = h->this_seqno;
 	ret->echo = cn_rd_u32(&r);
 	ret->n_missing = 0;
+	ret->offer = NULL;
 }

@@ -6,6 +6,9 @@
  *
  * In a parked holder's frame, this_seqno is the holder's timestamp and node_id its stable number.
  * A trailer adds target, token_seq, aru and echo, and so makes the frame a whole HANDOVER too.
+ * In a hot ring the first four bytes of its packet, which Corosync leaves 0, name the member that
+ * may offer the next frame. An accepted offer has its sender in nodeid, and the holder in
+ * system_from.
  */
 #ifndef CN_PARK_WIRE_H
 #define CN_PARK_WIRE_H
@@ -19,9 +22,13 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /** Length of a PARK packet that lists n missing frames [bytes]. */
 #define CN_PARK_WIRE_BYTES(n) (CN_WIRE_HOLD_CANCEL_LEN + 32u + (size_t)4 * (n))
+
+/** Length of one that lists none, and offers a message of this length [bytes]. */
+#define CN_PARK_WIRE_OFFER_BYTES(len) (CN_PARK_WIRE_BYTES(0) + 4u + (len))
 
 /** What a PARK packet says besides its numbers. Unknown bits are ignored. */
 enum cn_park_flag {
@@ -31,7 +38,8 @@ enum cn_park_flag {
 	CN_PARK_WANT = 0x8,      /**< the sender has messages and wants the token */
 	CN_PARK_ROTATE = 0x10,   /**< the sender wants the token to rotate */
 	CN_PARK_HANDOVER = 0x20, /**< this is the token; at `echo` the target's lease begins */
-	CN_PARK_RELAY = 0x40 /**< a HANDOVER for node `missing[0]`, on its way around the ring */
+	CN_PARK_RELAY = 0x40, /**< a HANDOVER for node `missing[0]`, on its way around the ring */
+	CN_PARK_OFFER = 0x80  /**< a message follows, for the frame behind `seq` */
 };
 
 /** A PARK packet. */
@@ -48,7 +56,34 @@ struct cn_park_packet {
 	uint32_t echo;                     /**< a timestamp of the target's clock */
 	uint32_t n_missing;                /**< 0..CN_WIRE_RTR_MAX */
 	uint32_t missing[CN_WIRE_RTR_MAX]; /**< [n_missing] frames for the target to retransmit */
+	/** [offer_len] the offered message; NULL: none, or one in the other byte order. */
+	const uint8_t *offer;
+	uint32_t offer_len;
 };
+
+/** @return the length of a PARK packet on the wire [bytes]. @role any */
+static inline uint32_t cn_park_wire_len(const struct cn_park_packet *m)
+{
+	return (uint32_t)CN_PARK_WIRE_BYTES(m->n_missing) +
+	       (m->offer != NULL ? 4u + m->offer_len : 0);
+}
+
+/** @return the member that a valid frame in host order invites to offer; 0: none. @role any */
+static inline uint32_t cn_park_wire_invited(const struct cn_frame *f)
+{
+	uint32_t node = 0;
+
+	if (f->len >= CN_WIRE_MCAST_LEN + sizeof node) {
+		memcpy(&node, f->data + CN_WIRE_MCAST_LEN, sizeof node);
+	}
+	return node;
+}
+
+/** Makes an unsent frame of ours invite a member to offer. @role any */
+static inline void cn_park_wire_invite(struct cn_frame *f, uint32_t node)
+{
+	memcpy(f->data + CN_WIRE_MCAST_LEN, &node, sizeof node);
+}
 
 /** @return true if a parked holder has numbered the MCAST of this kind. @role any */
 static inline bool cn_park_kind_is_parked(uint8_t kind)
@@ -84,8 +119,10 @@ static inline cn_ns cn_park_stamp_time(uint32_t stamp, cn_ns now)
  * Decodes a PARK packet of either byte order.
  *
  * @param data [len bytes] one datagram
- * @param len  its length [bytes]; trailing bytes are ignored
+ * @param len  its length [bytes]; trailing bytes are ignored, except behind an offer
+ * @param ret  an offer points into data
  * @return CN_OK; CN_DROP_SHORT; CN_DROP_COUNT for more than CN_WIRE_RTR_MAX missing frames;
+ *         CN_DROP_FIELD for an offer that is empty, too long, or does not end the packet;
  *         CN_DROP_TYPE for any other message; the verdicts of cn_wire_header_decode()
  * @role any
  */
@@ -95,7 +132,7 @@ CN_MUST_CHECK enum cn_verdict cn_park_wire_decode(
 /**
  * Encodes a PARK packet in host order.
  *
- * @param dst [CN_PARK_WIRE_BYTES(m->n_missing) bytes]
+ * @param dst [cn_park_wire_len(m) bytes]
  * @role any
  */
 void cn_park_wire_encode(const struct cn_park_packet *m, void *dst);

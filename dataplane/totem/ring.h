@@ -58,6 +58,26 @@ struct cn_limits {
 #define CN_FEATURE_FRAME_HANDOVER 0x800u
 /** All members take direct datagrams between the members of a group. */
 #define CN_FEATURE_DIRECT 0x1000u
+/** All members poll and take offers: the ring is *hot*. */
+#define CN_FEATURE_HOT 0x2000u
+
+/** Longest message that is offered, its headers included [bytes]. */
+#define CN_OFFER_MAX 1280u
+
+/** What the newest frame means for this node's offers (offer.h). */
+enum cn_offer_state {
+	CN_OFFER_NONE,
+	CN_OFFER_INVITED, /**< this node may offer the next frame */
+	CN_OFFER_OPEN     /**< it has done so */
+};
+
+/** This node's offer. The message is a copy, so that recovery can send it. */
+struct cn_offer {
+	enum cn_offer_state state;
+	uint32_t seq; /**< while open: the number that it is offered for */
+	uint32_t len;
+	uint8_t message[CN_OFFER_MAX]; /**< [len] */
+};
 
 /** Why the data plane gave its ring up. */
 enum cn_down {
@@ -111,6 +131,7 @@ struct cn_ring {
 	cn_ns merge_at;
 
 	uint64_t seen_ring_seq; /**< highest ring seq in any JOIN or own */
+	struct cn_offer offer;
 };
 
 /** Which kind of configuration. */

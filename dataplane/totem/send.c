@@ -147,6 +147,7 @@ static inline void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
 	cn_assert(v == CN_OK);
 	r->high_seq = *seq;
 	r->aru += r->aru + 1 == *seq;
+	r->offer.state = CN_OFFER_NONE; /* no holder can accept it any more */
 	t->unsent++;
 	t->stats.mcast_tx++;
 }
@@ -171,6 +172,30 @@ uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
 		sent++;
 	}
 	return sent;
+}
+
+bool cn_send_offered(
+	struct cn_totem *t, uint32_t *seq, uint32_t node, const uint8_t *message, uint32_t len)
+{
+	const uint32_t at = CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT;
+	struct cn_frame *f;
+
+	if (at + len + CN_PACKET_TRAILER_LEN > t->conf.mcast_max) {
+		return false;
+	}
+	f = t->ops->alloc(t->env, t->conf.mcast_max, false);
+	if (f == NULL) {
+		t->stats.tx_nobuf++;
+		return false;
+	}
+	memcpy(f->data, t->head, sizeof t->head);
+	memcpy(f->data + FIELD(header.nodeid), &node, sizeof node);
+	(void)cn_pack_wire_encode(f->data + sizeof t->head, 0, 0, &(uint16_t){(uint16_t)len}, 1);
+	memcpy(f->data + at, message, len);
+	f->len = at + len;
+	f->total = f->len;
+	append(t, f, seq);
+	return true;
 }
 
 uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set)

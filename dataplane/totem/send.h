@@ -35,6 +35,18 @@ uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room);
  */
 uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set);
 
+/**
+ * Numbers a frame with another member's message. It stays unsent until cn_send_unsent().
+ *
+ * @param seq     the token's; grows by one
+ * @param node    whose message it is
+ * @param message [len] all of it
+ * @return false if it leaves no room for a trailer, or no frame is free
+ * @role owner of t
+ */
+CN_MUST_CHECK bool cn_send_offered(
+	struct cn_totem *t, uint32_t *seq, uint32_t node, const uint8_t *message, uint32_t len);
+
 /** Sends the frames that are numbered but not sent yet, except for the newest `keep`. @role owner
  * of t */
 void cn_send_unsent(struct cn_totem *t, uint32_t keep);

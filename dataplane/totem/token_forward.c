@@ -22,7 +22,8 @@
 /** The default retransmit timeout grows to a minute with the nodes. So a large ring always begins
  * with this much for each member: a copy costs little beside a rotation. */
 #define REPEAT_PER_MEMBER CN_MS(2)
-/** Least timeout of a busy ring: a token that is less late probably waits for a CPU. */
+/** Least timeout of a busy ring whose members may sleep: a token that is less late probably waits
+ * for a CPU. */
 #define REPEAT_MIN CN_MS(2)
 
 /** Sends what the transport has been given. */
@@ -126,10 +127,12 @@ static bool is_busy(const struct cn_totem *t)
 /** The retransmit timeout of a busy ring; CN_NEVER until a rotation has been measured. */
 static cn_ns measured_wait(const struct cn_totem *t)
 {
+	bool polls = cn_instance_is_hot(t) && !CN_MUTANT(hot_token_waits);
+
 	if (t->rotation.estimate_ns == 0 || CN_MUTANT(rotation_unmeasured)) {
 		return CN_NEVER;
 	}
-	return CN_MAX(2 * t->rotation.estimate_ns, REPEAT_MIN);
+	return CN_MAX(2 * t->rotation.estimate_ns, polls ? t->conf.hot_ns : REPEAT_MIN);
 }
 
 void cn_token_returned(struct cn_totem *t, cn_ns now)

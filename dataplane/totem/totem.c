@@ -12,6 +12,7 @@
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/install.h"
 #include "dataplane/totem/instance.h"
+#include "dataplane/totem/offer.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park.h"
 #include "dataplane/totem/seq.h"
@@ -236,6 +237,9 @@ static enum cn_verdict on_mcast(
 	if (cn_seq_lt(r->high_seq, h.seq)) {
 		r->high_seq = h.seq;
 		cn_instance_seen(t, h.system_from, now);
+		if (cn_instance_is_hot(t)) {
+			cn_offer_on_frame(t, f, &h);
+		}
 	}
 	while (cn_window_get(&r->win, r->aru + 1) != NULL) {
 		r->aru++;
@@ -582,6 +586,7 @@ void cn_totem_check(const struct cn_totem *t)
 	cn_ring_check(r);
 	cn_assert(t->unsent == 0);
 	cn_park_check(t);
+	cn_assert(r->offer.state != CN_OFFER_OPEN || r->offer.seq == r->high_seq + 1);
 	cn_assert(r->me == t->conf.me);
 	cn_assert(cn_seq_lte(r->high_delivered, r->aru) || CN_MUTANT(across_hole));
 	cn_assert(cn_seq_lte(r->stable, r->aru));

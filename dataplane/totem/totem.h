@@ -37,6 +37,7 @@ struct cn_totem_conf {
 	cn_ns hold_ns;         /**< how long an idle token is held */
 	cn_ns merge_ns;        /**< merge detect timeout */
 	cn_ns lease_ns;        /**< of a parked token; 0: this node keeps the token rotating */
+	cn_ns hot_ns;          /**< shortest retransmit timeout of a hot ring */
 	bool merge_busy;       /**< also under load: others may not get our ordered frames */
 	uint32_t window_size;  /**< totem.window_size, or 50 */
 	uint32_t max_messages; /**< totem.max_messages, or 17 */
@@ -50,6 +51,9 @@ struct cn_totem_conf {
 	uint32_t mcast_max;       /**< longest first-sent MCAST [bytes of datagram payload] */
 	bool recovery; /**< runs the recovery of a new ring; nothing is delivered or freed */
 };
+
+/** The daemon's conf.hot_ns. An answer that is less late may be waiting for an interrupt to end. */
+#define CN_TOTEM_HOT_NS CN_US(100)
 
 /** Where outgoing messages come from. */
 enum cn_out_set {

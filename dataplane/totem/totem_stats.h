@@ -19,6 +19,8 @@
 	X(token_unparked, "times this node made the parked token rotate again")                  \
 	X(token_handovers, "times this node handed the parked token to another")                 \
 	X(frame_handovers, "hand-overs in which a frame carried the token")                      \
+	X(offers, "requests for the token that carried a message")                               \
+	X(offers_accepted, "such messages of other members that this node numbered")             \
 	X(token_holder, "node at which the token is parked; 0: it rotates")                      \
 	X(park_rounds, "times this node asked all members to acknowledge")                       \
 	X(park_tx, "PARK packets sent: requests, acknowledgements and hand-overs")               \

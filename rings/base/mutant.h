@@ -36,6 +36,18 @@
 	X(parked_window, "a parked holder ignores the window") \
 	X(want_ignored, "a parked holder keeps the token for as long as it has messages") \
 	X(tail_unasked, "nobody is asked to acknowledge the last frame before a pause") \
+	X(hot_lease_lapses, "the holder of a hot ring begins no round while nobody sends") \
+	X(hot_timers_unmeasured, "a hot ring retransmits as late as any other") \
+	X(hot_token_waits, "a hot ring repeats the rotating token as late as any other") \
+	X(retry_without_backoff, "a PARK packet is repeated at the first timeout for ever") \
+	X(request_once, "a member of a hot ring asks only once for a missing frame") \
+	X(offer_uninvited, "every member may offer the next frame") \
+	X(offer_any_number, "an offer is accepted although its number is taken") \
+	X(offer_without_lease, "a holder accepts an offer without a lease") \
+	X(token_before_offer, "a member takes the token without its accepted offer") \
+	X(open_offer_resent, "an offer that is open at a ring's end is sent in the next ring") \
+	X(open_offer_regular, "an open offer is delivered in the regular configuration") \
+	X(owed_offer_resent, "an offer that a recovery may have delivered is sent again") \
 	X(one_way_suffices, "a path counts as sound if one direction works") \
 	X(no_hold_down, "a node that flaps is let in at once") \
 	X(lease_not_awaited, "a ring forms without a node that still holds a lease") \

@@ -35,7 +35,11 @@ enum cn_parked_kind {
 	CN_WIRE_HANDOVER_ASK = 6 /**< both */
 };
 
-/** Length of that trailer, which ends the frame and begins with the next holder's id [bytes]. */
+/** Kind of an MCAST that no holder is known to have numbered (dataplane/totem/offer.h). It travels
+ * only inside a frame of a recovery. */
+#define CN_WIRE_OPEN_OFFER 7u
+
+/** Length of a trailer, which ends the frame and begins with the next holder's id [bytes]. */
 #define CN_PACKET_TRAILER_LEN 16u
 
 /** Kinds of a HOLD CANCEL, with the header of each codec. Any other is a plain HOLD CANCEL. */

@@ -3,8 +3,8 @@
  * The ordering core, fed with anything. An input is a list of steps, each a byte that says what
  * happens and, for a frame, its length (u16) and its bytes: frames that claim to be of the ring
  * (their ring id is put right, so that they get past the door), frames as they are, time, messages
- * of our own, the end of synchronisation (of odd length: the token may be parked). Whatever comes,
- * the invariants hold, and every frame is put back exactly once.
+ * of our own, the end of synchronisation (of odd length: the token may be parked; 7: the ring is
+ * hot). Whatever comes, the invariants hold, and every frame is put back exactly once.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -29,7 +29,8 @@ static struct {
 	struct cn_totem *t;
 	cn_ns now;
 	uint32_t n_frames;
-	uint32_t waits; /**< messages of our own */
+	uint32_t waits;      /**< messages of our own */
+	bool short_messages; /**< they can be offered */
 	bool down;
 } w;
 
@@ -73,11 +74,11 @@ static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 static const struct cn_out *op_next(void *env, enum cn_out_set set)
 {
 	static const uint8_t bytes[2000];
-	static const struct cn_out out = {
-		.head = bytes, .head_len = 5, .body = bytes + 5, .body_len = 1900};
+	static struct cn_out out = {.head = bytes, .head_len = 5, .body = bytes + 5};
 
 	(void)env;
 	(void)set;
+	out.body_len = w.short_messages ? 64 : 1900;
 	return w.waits != 0 ? &out : NULL;
 }
 
@@ -85,6 +86,7 @@ static void op_done(void *env, enum cn_out_set set)
 {
 	(void)env;
 	(void)set;
+	cn_assert(w.waits != 0);
 	w.waits--;
 }
 
@@ -162,6 +164,7 @@ static void begin(void)
 	w.in = (struct cn_install){.ring = &w.ring, .slots = w.buffers, .n_slots = N_SLOTS};
 	w.now = 1;
 	w.waits = 0;
+	w.short_messages = false;
 	w.down = false;
 	w.t = cn_totem_init(w.mem, &conf, &ops, NULL);
 	cn_totem_install(w.t, &w.in, w.now);
@@ -225,7 +228,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			cn_totem_kick(w.t, w.now);
 		} else if (op == 2) {
 			limits.features = CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0) |
-					  (len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0);
+					  (len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0) |
+					  (len % 8 == 7 ? CN_FEATURE_HOT : 0);
+			w.short_messages |= len % 8 == 7 && w.waits == 0;
 			cn_totem_sync_done(w.t, &limits);
 		} else {
 			len = CN_MIN(len, (uint32_t)(size - at));

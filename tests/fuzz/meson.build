@@ -19,6 +19,7 @@ fuzz_targets = {
   'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000, 'runs': 400000},
   'notice': {'deps': [dep_watcher], 'mutations': 3000},
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
+  'park': {'deps': [dep_totem], 'mutations': 100000},
   'progress': {'deps': [dep_cpg_wire, dep_replica_report], 'mutations': 50000},
   'service_frames': {'deps': [dep_service], 'mutations': 20000, 'runs': 5000},
   'service_ops': {'deps': [dep_service], 'mutations': 20000, 'runs': 3000},

@@ -71,6 +71,8 @@ enum cn_cover_fault {
 	X(PARKED, "tokens parked")                                                   \
 	X(UNPARKED, "parked tokens that rotated again")                              \
 	X(HANDED_OVER, "parked tokens handed over")                                  \
+	X(OFFER_ACCEPTED, "offers accepted")                                         \
+	X(OFFER_OPEN, "open offers sent in a recovery")                              \
 	X(TRAILER, "parked tokens handed over in a frame")                           \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \
 	X(RELEASED, "synchronisations with a member of release 0.1.0")               \

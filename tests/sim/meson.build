@@ -10,7 +10,8 @@ dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories
 # Calls between the daemon's libraries that observe.c looks at.
 sim_wrap = []
 foreach name : ['cn_memb_step', 'cn_channel_command', 'cn_channel_event', 'cn_ring_init',
-    'cn_totem_on_frame', 'cn_pacer_admit', 'cn_path_mtu_reassemble']
+    'cn_totem_on_frame', 'cn_pacer_admit', 'cn_path_mtu_reassemble', 'cn_offer_make',
+    'cn_offer_settle']
   sim_wrap += '-Wl,--wrap=' + name
 endforeach
 
@@ -19,6 +20,7 @@ sim_lib = static_library('sim',
   'cluster/observe.c', 'cover.c', 'cluster/disk.c', 'mutants.c', 'cluster/switch.c',
   'cluster/packets.c', 'transcript.c', 'cluster/reader.c', 'cluster/load_source.c',
   'cluster/lasting.c', 'cluster/observe_messages.c', 'knet/knet_net.c', 'quorum/votes.c',
+  'cluster/observe_offers.c',
   include_directories: root_inc, dependencies: [dep_rings, dep_totem, dep_core, dep_membership,
   dep_effects, dep_sync, dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
 dep_sim = declare_dependency(link_with: [sim_lib, sim_check_lib], link_args: sim_wrap,
@@ -49,6 +51,11 @@ test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', time
 sim_token_loss = executable('sim_token_loss', 'scenario/sim_token_loss.c',
   dependencies: [dep_sim, dep_assert_abort])
 test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
+
+sim_hot = executable('sim_hot', 'scenario/sim_hot.c', 'scenario/scenario.c',
+  link_args: '-Wl,--wrap=cn_observe_tx',
+  dependencies: [dep_sim, dep_assert_abort, cc.find_library('m')])
+test('sim_hot', sim_hot, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/detector_notes.c', 'quorum/plays/plays.c',

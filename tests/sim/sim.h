@@ -83,6 +83,7 @@ struct cn_sim_options {
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;    /**< 0: nobody announces the parked token */
+	cn_ns hot;      /**< the nodes' conf.hot_ns; 0: none of them polls */
 	cn_ns silence;  /**< of the failure detector; 0: no node has one */
 	cn_ns patience; /**< at least `silence`, which is the short one; 0: as in release 0.4.0 */
 	uint64_t impatient;   /**< by index: nodes whose patience is `silence` */
@@ -105,6 +106,7 @@ struct cn_sim_options {
 	uint64_t silent;   /**< bit of its index: a node that announces nothing, as Corosync does */
 	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
 	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
+	uint64_t sleeps;      /**< for one that, like 0.6.0, does not announce a hot ring */
 
 	struct cn_lasting lasting; /**< instead of `faults` */
 	cn_ns fault_period;        /**< mean time between two faults */

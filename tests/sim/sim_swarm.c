@@ -37,7 +37,7 @@ struct worker {
 };
 
 struct settings {
-	uint64_t first, n;
+	uint64_t first, n, step;
 	uint32_t jobs;
 	struct cn_swarm_wish wish;
 	const char *wish_args; /**< for the command that shows a run again */
@@ -85,10 +85,10 @@ static void run_one(const struct settings *s, uint64_t seed)
 static void work(const struct settings *s, struct worker *w)
 {
 	me = w;
-	while (w->seed < s->first + s->n && (s->until != NULL || w->failures < FAILURES_MAX) &&
-		!w->found) {
+	while (w->seed < s->first + s->n * s->step &&
+		(s->until != NULL || w->failures < FAILURES_MAX) && !w->found) {
 		run_one(s, w->seed);
-		w->seed += s->jobs;
+		w->seed += s->jobs * s->step;
 	}
 	_exit(0);
 }
@@ -118,8 +118,8 @@ static pid_t succeed(const struct settings *s, struct worker *w, int status)
 	}
 	w->why[0] = 0;
 	w->failures++;
-	w->seed += s->jobs;
-	if (w->found || w->seed >= s->first + s->n ||
+	w->seed += s->jobs * s->step;
+	if (w->found || w->seed >= s->first + s->n * s->step ||
 		(s->until == NULL && w->failures >= FAILURES_MAX)) {
 		return -1;
 	}
@@ -141,7 +141,7 @@ static void run_all(const struct settings *s, struct worker *w)
 	uint32_t alive = 0;
 
 	for (uint32_t i = 0; i < s->jobs; i++) {
-		w[i].seed = s->first + i;
+		w[i].seed = s->first + i * s->step;
 		pid[i] = spawn(s, &w[i]);
 		alive += pid[i] > 0;
 	}
@@ -192,7 +192,8 @@ static int usage(void)
 {
 	fputs("usage: sim_swarm --seeds N [--first S] [--jobs J] [--mode safety|liveness|corrupt]\n"
 	      "                 [--nodes A-B] [--no-coverage] [--until PREDICATE] [--mutant NAME]\n"
-	      "Runs seeds S..S+N-1. --no-coverage: do not fail for what the runs have not seen.\n"
+	      "Runs N seeds from S on, or with --step K every Kth.\n"
+	      "--no-coverage: do not fail for what the runs have not seen.\n"
 	      "--until: stop at the first run that violates the predicate; fail if there is "
 	      "none.\n"
 	      "--mutant: switch on one of the deliberate faults that sim_run --mutants lists.\n",
@@ -206,7 +207,8 @@ static bool parse(int argc, char **argv, struct settings *s)
 		{"first", required_argument, NULL, 'f'}, {"jobs", required_argument, NULL, 'j'},
 		{"mode", required_argument, NULL, 'm'}, {"nodes", required_argument, NULL, 'n'},
 		{"no-coverage", no_argument, NULL, 'c'}, {"until", required_argument, NULL, 'u'},
-		{"mutant", required_argument, NULL, 'x'}, {NULL, 0, NULL, 0}};
+		{"mutant", required_argument, NULL, 'x'}, {"step", required_argument, NULL, 't'},
+		{NULL, 0, NULL, 0}};
 	static char args[128];
 	int c;
 
@@ -216,6 +218,8 @@ static bool parse(int argc, char **argv, struct settings *s)
 			s->n = strtoull(optarg, NULL, 0);
 		} else if (c == 'f') {
 			s->first = strtoull(optarg, NULL, 0);
+		} else if (c == 't') {
+			s->step = strtoull(optarg, NULL, 0);
 		} else if (c == 'j') {
 			s->jobs = (uint32_t)strtoul(optarg, NULL, 0);
 		} else if (c == 'c') {
@@ -240,14 +244,14 @@ static bool parse(int argc, char **argv, struct settings *s)
 		}
 	}
 	s->wish_args = args;
-	return optind == argc && s->n != 0 && s->jobs != 0 && s->jobs <= JOBS_MAX &&
+	return optind == argc && s->n != 0 && s->step != 0 && s->jobs != 0 && s->jobs <= JOBS_MAX &&
 	       s->wish.min_nodes <= s->wish.max_nodes && s->wish.max_nodes <= CN_SIM_NODES_MAX &&
 	       (s->wish.max_nodes == 0 || s->wish.min_nodes != 0);
 }
 
 int main(int argc, char **argv)
 {
-	struct settings s = {.first = 1, .jobs = 1, .wish.mode = -1, .coverage = true};
+	struct settings s = {.first = 1, .step = 1, .jobs = 1, .wish.mode = -1, .coverage = true};
 	struct timespec a;
 	struct timespec b;
 	struct worker *w;

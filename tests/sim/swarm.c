@@ -282,6 +282,36 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
+/**
+ * Every fifth seed has a hot ring, and so `--first 2 --step 5` runs only those. Its clients mostly
+ * send what can be offered, and often enough for an offer to be open when a fault strikes. In some
+ * runs one node sleeps, so that rings turn hot and back as it comes and goes.
+ */
+static void draw_hot(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 75);
+
+	if (seed % 5 != 2) {
+		return;
+	}
+	o->hot = o->latency * cn_rng_range(&r, 1, 10);
+	if (o->lasting.kind != CN_LASTING_NONE) {
+		o->hot = CN_MAX(o->hot, o->lease / o->n_nodes); /* such a run is long */
+		return;
+	}
+	o->lease = o->hold / cn_rng_range(&r, 1, 3);
+	o->released = 0;
+	o->no_trailers = 0;
+	o->sleeps = cn_rng_below(&r, 4) == 0 ? 1ul << cn_rng_below(&r, o->n_nodes) : 0;
+	if (cn_rng_below(&r, 4) != 0) {
+		o->burst_max = 1;
+		o->load_max = CN_MIN(o->load_max, 1400u);
+		o->safe_ppm = CN_MIN(o->safe_ppm, 100000u);
+		o->load_period = o->lease * cn_rng_range(&r, 1, o->n_nodes);
+		o->load_budget *= 4;
+	}
+}
+
 /** In half of the runs the nodes have a failure detector. Drawn apart as well. */
 static void draw_detector(uint64_t seed, struct cn_sim_options *o)
 {
@@ -344,6 +374,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	o->n_nodes = draw_nodes(&r, wish);
 	if (o->mode == CN_SIM_SAFETY && o->n_nodes >= 3 && o->n_nodes <= 9 && seed % 4 == 0) {
 		cn_lasting_draw(seed, o->n_nodes, o);
+		draw_hot(seed, o);
 		return;
 	}
 	draw_faults(&r, o);
@@ -361,6 +392,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_unicast(seed, o);
 	draw_pacing(seed, o);
 	draw_parking(seed, o);
+	draw_hot(seed, o);
 	draw_detector(seed, o);
 	draw_slow_readers(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);

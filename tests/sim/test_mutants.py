@@ -29,7 +29,7 @@ FIRST_SEEDS = os.path.join(ROOT, "tests", "sim", "mutant_seeds.txt")
 SEEDS = 3000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
-PLAYS = {"G": "sim_scale", "T": "sim_token_loss"}
+PLAYS = {"G": "sim_scale", "H": "sim_hot", "T": "sim_token_loss"}
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
@@ -61,6 +61,18 @@ MUTANTS = {
     "parked_window": "P4",
     "want_ignored": "P5",
     "tail_unasked": "P6",
+    "hot_lease_lapses": "H1",
+    "hot_timers_unmeasured": "H3",
+    "hot_token_waits": "H3",
+    "request_once": "H3",
+    "retry_without_backoff": "H4",
+    "offer_uninvited": "P8",
+    "offer_any_number": "P9",
+    "offer_without_lease": "P2",
+    "token_before_offer": "1.4a",
+    "open_offer_resent": "H5",
+    "open_offer_regular": "X12",
+    "owed_offer_resent": "H5",
     "one_way_suffices": "F1",
     "no_hold_down": "F1",
     "lease_not_awaited": "Q1",
@@ -504,11 +516,11 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss",
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", "tests/sim/sim_hot",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
              "tests/sim/sim_mirror", "tests/sim/load/sim_load",
-             *sorted({program_of(play) for play in MUTANTS.values() if play.islower()})]
+             *sorted({program_of(play) for play in MUTANTS.values() if play[0].islower()})]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -575,7 +587,7 @@ def shown_by(sound, path, name, seed):
 def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
-    if predicate.islower():
+    if predicate[0].islower():
         out = call([os.path.join(path, program_of(predicate)), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:

@@ -92,6 +92,9 @@ static void print_frame(const struct cn_trace *t, const struct cn_trace_rec *r, 
 	fprintf(out, "frame %" PRIu32 " of ", r->a);
 	print_ring(t->ring.at[r->ring].id, out);
 	fprintf(out, " by %" PRIu32, f->originator);
+	if (f->offered_by != 0) {
+		fprintf(out, " for %" PRIu32, f->offered_by);
+	}
 	if (f->recovery) {
 		fprintf(out, ", recovery");
 	} else {
@@ -105,7 +108,8 @@ static void print_frame(const struct cn_trace *t, const struct cn_trace_rec *r, 
 
 static void print_park(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
 {
-	static const char *const flags[] = {"HOLDER", "ASK", "ACK", "WANT", "ROTATE", "HANDOVER"};
+	static const char *const flags[] = {
+		"HOLDER", "ASK", "ACK", "WANT", "ROTATE", "HANDOVER", "RELAY", "OFFER"};
 	const struct cn_trace_park *k = &t->park.at[r->a];
 
 	if (r->kind == CN_TR_PARK_RX) {
@@ -171,6 +175,18 @@ static void print_client(const struct cn_trace_rec *r, FILE *out)
 	}
 }
 
+static void print_event_of_msg(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
+{
+	if (r->kind == CN_TR_DELIVER) {
+		fprintf(out, "delivers ");
+		print_msg(t, r->msg, out);
+		fprintf(out, " of frame %" PRIu32, r->a);
+	} else {
+		fprintf(out, r->kind == CN_TR_SEND ? "sent " : "offers in vain ");
+		print_msg(t, r->msg, out);
+	}
+}
+
 // NOLINTNEXTLINE(readability-function-size): a case for each kind
 static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
 {
@@ -185,13 +201,9 @@ static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, F
 		print_conf(t, r, out);
 		break;
 	case CN_TR_SEND:
-		fprintf(out, "sent ");
-		print_msg(t, r->msg, out);
-		break;
+	case CN_TR_OFFER:
 	case CN_TR_DELIVER:
-		fprintf(out, "delivers ");
-		print_msg(t, r->msg, out);
-		fprintf(out, " of frame %" PRIu32, r->a);
+		print_event_of_msg(t, r, out);
 		break;
 	case CN_TR_ACTIVATE:
 		fprintf(out, "groups take the new view");

@@ -73,6 +73,7 @@ static void add_ring(json_t *doc, const struct cn_status *s)
 		cn_json_set_string(
 			doc, "no_safe_delivery", "not every member can, so SAFE is agreed");
 	}
+	set_flag(doc, "hot_ring", s->hot_ring != 0);
 	set_optional(doc, "slow_node", s->slow_node != 0, s->slow_node);
 }
 

@@ -48,6 +48,9 @@ static void print_ring(const struct cn_status *s, enum cn_detail detail, FILE *o
 			    "as AGREED\n",
 			out);
 	}
+	if (s->hot_ring) {
+		(void)fputs("hot ring: yes, every member polls\n", out);
+	}
 }
 
 static void print_missing(const struct cn_status *s, enum cn_detail detail, FILE *out)

@@ -302,6 +302,11 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.idle", WORD("spin|yield|block"), RESTART, .deflt = "block", CONF(totem.idle),
 		.help = "Coronet's own. What the poll thread does when idle: `spin` keeps the "
 			"whole processor, `yield` lets other programs run, `block` sleeps."},
+	{"totem.hot_ring", BOOL(NO_YES), RESTART, .deflt = "yes", CONF(totem.hot_ring),
+		.help = "Coronet's own. While every member has `idle: spin` or `yield`, the ring "
+			"is hot: it stays ready to send, and repairs a loss within round trips. "
+			"That takes about 10,000 packets a second to and from one member. `no` on "
+			"any node turns it off."},
 	{"totem.busy_poll", U32, RESTART, .unit = "us", .min = 0, .max = 10000, .deflt = "100",
 		CONF(totem.busy_poll_us),
 		.help = "Coronet's own. With `idle: block`, how long the poll thread busy-polls "

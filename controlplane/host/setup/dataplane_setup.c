@@ -287,6 +287,7 @@ static void fill_totem(struct cn_planes *p)
 		.hold_ns = CN_MS(t->hold_ms),
 		.merge_ns = CN_MS(t->merge_ms),
 		.lease_ns = CN_MS(t->lease_ms),
+		.hot_ns = CN_TOTEM_HOT_NS,
 		.merge_busy = !p->caps.multicast,
 		.window_size = window_of(p),
 		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
@@ -305,6 +306,28 @@ static uint32_t limits_fixed(const struct cn_conf_totem *t)
 {
 	return (t->window_size != 0 ? CN_SYNC_FIXED_WINDOW : 0) |
 	       (t->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0);
+}
+
+static enum cn_idle idle_of(const struct cn_conf *conf)
+{
+	bool dpdk = conf->totem.transport == CN_CONF_DPDK;
+
+	switch (dpdk ? conf->dpdk.port[0].idle : conf->totem.idle) {
+	case CN_CONF_SPIN:
+		return CN_IDLE_SPIN;
+	case CN_CONF_YIELD:
+		return CN_IDLE_YIELD;
+	case CN_CONF_BLOCK:
+	default:
+		return CN_IDLE_BLOCK;
+	}
+}
+
+/** A hot ring's token stays with the last sender, so it needs heartbeats to try the other paths. */
+static bool wants_hot_ring(const struct cn_conf *conf)
+{
+	return conf->totem.hot_ring && idle_of(conf) != CN_IDLE_BLOCK &&
+	       conf->detector.mode != CN_CONF_CLASSIC;
 }
 
 static int open_sync(struct cn_planes *p)
@@ -332,6 +355,9 @@ static int open_sync(struct cn_planes *p)
 	}
 	if (cn_cpg_setup_backpressure(p->loader) != NULL) {
 		sc.features |= CN_FEATURE_BACKPRESSURE;
+	}
+	if (wants_hot_ring(p->conf)) {
+		sc.features |= CN_FEATURE_HOT;
 	}
 	for (uint32_t i = 0; i < n; i++) {
 		const struct cn_loader_engine *e = cn_loader_get(p->loader, i);
@@ -373,21 +399,6 @@ static int add_services(struct cn_planes *p)
 		}
 	}
 	return 0;
-}
-
-static enum cn_idle idle_of(const struct cn_conf *conf)
-{
-	bool dpdk = conf->totem.transport == CN_CONF_DPDK;
-
-	switch (dpdk ? conf->dpdk.port[0].idle : conf->totem.idle) {
-	case CN_CONF_SPIN:
-		return CN_IDLE_SPIN;
-	case CN_CONF_YIELD:
-		return CN_IDLE_YIELD;
-	case CN_CONF_BLOCK:
-	default:
-		return CN_IDLE_BLOCK;
-	}
 }
 
 uint64_t cn_planes_prefault_budget(const struct cn_conf *conf)

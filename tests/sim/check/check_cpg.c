@@ -394,6 +394,7 @@ static void on_record(
 	case CN_TR_FRAME_RX:
 	case CN_TR_PARK:
 	case CN_TR_PARK_RX:
+	case CN_TR_OFFER:
 	case CN_TR_RELEASE:
 	case CN_TR_INSTALL:
 	case CN_TR_STATE:

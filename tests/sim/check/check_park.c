@@ -11,6 +11,8 @@
  *   P5  once a member has asked for the token, the holder sends at most one visit's frames
  *   P6  the last frame before a pause is followed by a round within one lease
  *   P7  a frame carries the token only in a ring whose members have all announced that
+ *   P8  in a hot ring, one member at most offers a number, and it has every frame before it
+ *   P9  a frame in another's name was offered for its number, and hands the token to that member
  */
 #include "dataplane/totem/park_wire.h"
 #include "rings/base/bits.h"
@@ -60,6 +62,7 @@ struct cn_check_park {
 	struct sent *packet;          /**< [t->park.n] */
 	struct sent *frame;           /**< [t->frame.n] */
 	struct cn_trace_map frame_of; /**< ring and seq -> first index in t->frame */
+	struct cn_trace_map offer_of; /**< ring and seq -> index in t->park of its offer */
 };
 
 static uint64_t frame_key(uint32_t ring, uint32_t seq)
@@ -201,6 +204,38 @@ static void token_arrives(struct state *s, const struct cn_trace_rec *r)
 	}
 }
 
+static void check_offer(struct state *s, uint32_t i, const struct cn_trace_rec *r)
+{
+	const struct cn_trace_park *p = &s->t->park.at[r->a];
+	uint64_t key = frame_key(r->ring, p->seq + 1);
+
+	if (cn_trace_map_get(&s->park->offer_of, key) != CN_TRACE_NONE ||
+		holder(s, r->ring, p->from)->aru < pos_of(s, r->ring, p->seq) ||
+		(s->proc[r->proc].features & CN_FEATURE_HOT) == 0) {
+		cn_check_fail(
+			s->ret, "P8", i, "node %u may not offer frame %u", p->from, p->seq + 1);
+	}
+	cn_trace_map_set(&s->park->offer_of, key, r->a);
+}
+
+/** P9 and P2 for a new frame in another member's name. */
+static void check_accepted(struct state *s, uint32_t i, const struct cn_trace_rec *r)
+{
+	const struct cn_trace_frame *f = &s->t->frame.at[r->b];
+	uint32_t offer = cn_trace_map_get(&s->park->offer_of, frame_key(r->ring, r->a));
+
+	/* The trailer is the next record. */
+	if (offer == CN_TRACE_NONE || s->t->park.at[offer].from != f->offered_by ||
+		!f->hands_over || s->t->park.at[r[1].a].target != f->offered_by) {
+		cn_check_fail(s->ret, "P9", i, "node %u wrongly sends frame %u for node %u",
+			node_of(s, r), r->a, f->offered_by);
+	} else if (lease_of(s, r->ring, node_of(s, r)) + s->limits->lease <
+		   s->park->packet[offer].at) {
+		cn_check_fail(s->ret, "P2", i, "node %u accepts frame %u without a lease",
+			node_of(s, r), r->a);
+	}
+}
+
 static void on_packet_tx(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	const struct cn_trace_park *p = &s->t->park.at[r->a];
@@ -225,6 +260,9 @@ static void on_packet_tx(struct state *s, uint32_t i, const struct cn_trace_rec 
 	}
 	if ((p->flags & CN_PARK_ASK) != 0) {
 		note_ask(s, r, p->seq);
+	}
+	if ((p->flags & CN_PARK_OFFER) != 0) {
+		check_offer(s, i, r);
 	}
 }
 
@@ -302,6 +340,9 @@ static void on_frame_tx(struct state *s, uint32_t i, const struct cn_trace_rec *
 		cn_check_fail(s->ret, "P7", i,
 			"node %u puts the token into a frame that a member cannot read", node);
 	}
+	if (f->offered_by != 0) {
+		check_accepted(s, i, r);
+	}
 	check_stable(s, i, r, f->stable);
 	check_tail(s, i, r);
 	k->high = pos_of(s, r->ring, r->a);
@@ -334,7 +375,7 @@ static void on_frame_rx(struct state *s, const struct cn_trace_rec *r)
 	learn_stable(s, r->ring, node, heard);
 }
 
-/** P2, when the last piece of a message gets its number. */
+/** P2, when the last piece of a message gets its number from its sender. */
 static void on_send(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	const struct cn_trace_msg *m = &s->t->msg.at[r->msg];
@@ -344,6 +385,7 @@ static void on_send(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 	cn_ns from;
 
 	if (ring == CN_TRACE_NONE || s->park->token[ring].pair == NULL || !m->delivered ||
+		m->sent_as_offer ||
 		cn_trace_map_get(&s->park->frame_of, frame_key(ring, m->frame)) == CN_TRACE_NONE) {
 		return;
 	}
@@ -423,6 +465,7 @@ void cn_check_park_close(struct state *s)
 		free(s->park->token[i].member);
 	}
 	cn_trace_map_fini(&s->park->frame_of);
+	cn_trace_map_fini(&s->park->offer_of);
 	free(s->park->token);
 	free(s->park->packet);
 	free(s->park->frame);

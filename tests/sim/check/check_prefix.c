@@ -3,7 +3,8 @@
  * X3, X5, X6: frame by frame, what a process delivers of a ring. In the regular configuration that
  * is everything up to some point; in the transitional one frames may be missing, but none of those
  * who come along, and behind the first missing one only theirs and those of senders we are obliged
- * to. Called by cn_check_order().
+ * to. X12: an offer that no holder has numbered is delivered only behind all of that, and has the
+ * same number everywhere. Called by cn_check_order().
  */
 #include "tests/sim/check/check_parts.h"
 
@@ -64,6 +65,33 @@ static void pass(struct walk *w, uint32_t pos, uint32_t cnt, uint32_t rec)
 	w->hole = true;
 }
 
+/** Is it an offer that is delivered last, in a transitional configuration with its sender? */
+static bool is_open_offer(const struct walk *w, const struct cn_span_dlv *d)
+{
+	const struct cn_trace *t = w->s->t;
+
+	return t->msg.at[d->msg].sent_as_offer && w->trans != NULL &&
+	       d == &w->s->proc[w->trans->proc].dlv.at[w->trans->first + w->trans->n - 1] &&
+	       cn_trace_has(t, t->conf.at[w->trans->conf].members, t->msg.at[d->msg].sender);
+}
+
+/** X12 for an offer that no holder has given this number. @return false: it is no such offer */
+static bool step_unnumbered(struct walk *w, const struct cn_span_dlv *d, uint32_t pos)
+{
+	const struct cn_trace_msg *m = &w->s->t->msg.at[d->msg];
+	const struct cn_trace_frame *f = frame_at(w, pos);
+
+	if (!m->sent_as_offer || (f != NULL && f->offered_by == m->sender)) {
+		return false;
+	}
+	if (!is_open_offer(w, d) || pos != w->pos + 1 || w->hole || m->frame != d->seq) {
+		cn_check_fail(w->ret, "X12", d->rec,
+			"node %u delivers message %u, which no holder has numbered, out of place",
+			w->node, d->msg);
+	}
+	return true;
+}
+
 /** X5: why is this message delivered behind the transitional configuration, not before it? */
 static void check_first_late(struct walk *w, const struct cn_span_dlv *d, uint32_t pos)
 {
@@ -71,7 +99,7 @@ static void check_first_late(struct walk *w, const struct cn_span_dlv *d, uint32
 	bool complete = w->pos == 0 || is_all(f, w->cnt);
 	bool adjacent = pos == w->pos + 1 && complete;
 
-	if ((adjacent && !w->s->t->msg.at[d->msg].safe) || pos == w->pos) {
+	if ((adjacent && !w->s->t->msg.at[d->msg].safe && !is_open_offer(w, d)) || pos == w->pos) {
 		cn_check_fail(w->ret, "X5", d->rec,
 			"node %u delivers message %u after the transitional configuration without "
 			"need",
@@ -84,6 +112,9 @@ static void step(struct walk *w, const struct cn_span_dlv *d)
 	uint32_t pos = d->seq - w->base;
 	const struct cn_trace_frame *f;
 
+	if (step_unnumbered(w, d, pos)) {
+		return;
+	}
 	if (pos < w->pos || pos >= w->f->at.n) {
 		cn_check_fail(w->ret, "X3", d->rec, "node %u delivers of frame %u, out of order",
 			w->node, d->seq);

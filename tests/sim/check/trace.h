@@ -39,6 +39,7 @@ enum cn_trace_kind {
 	CN_TR_PARK,     /**< proc sends a PARK packet on ring: see struct cn_trace_park, index a.
 			   b is 1 if it is the trailer of the frame before */
 	CN_TR_PARK_RX,  /**< the PARK packet with index a reaches proc's ordering core */
+	CN_TR_OFFER,    /**< proc offers msg as frame a; a SEND instead, if that has sent it */
 	CN_TR_RELEASE, /**< proc gives ring up: it has freed all frames up to a, knew b as stable */
 	CN_TR_INSTALL, /**< proc's control plane hands over struct cn_trace_install, index a */
 
@@ -105,8 +106,10 @@ struct cn_trace_msg {
 	uint8_t lag;  /**< enum cn_trace_lag */
 	uint32_t group;
 	uint32_t pid;
-	bool delivered;  /**< by some node */
-	uint32_t frame;  /**< in which it ended there */
+	bool delivered; /**< by some node */
+	uint32_t frame; /**< in which it ended there */
+	uint32_t offer; /**< record of its last offer; 0: none, or its sender has numbered it */
+	bool sent_as_offer;
 	cn_ns submitted; /**< when its client gave it to the daemon; 0: it has no client */
 	struct cn_trace_list list;
 };

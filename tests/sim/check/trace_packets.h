@@ -31,6 +31,7 @@ struct cn_trace_park {
 /** An ordered frame as it was sent for the first time. */
 struct cn_trace_frame {
 	uint32_t originator;
+	uint32_t offered_by; /**< whose message the originator has numbered; 0: its own */
 	uint32_t n_complete; /**< messages that end in it */
 	bool recovery;
 	bool fragment;   /**< its last message continues in the next one */

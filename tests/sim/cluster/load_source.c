@@ -147,8 +147,8 @@ static void src_sent(void *env)
 {
 	struct cn_load *l = env;
 	struct cn_client *c = l->turn;
+	uint32_t msg = cn_observe_sent(l->node, l->node->out[CN_OUT_NORMAL]);
 
-	cn_observe_sent(l->node, l->node->out[CN_OUT_NORMAL]);
 	l->node->out[CN_OUT_NORMAL] = NULL;
 	l->turn = NULL;
 	l->marked = false;
@@ -156,8 +156,7 @@ static void src_sent(void *env)
 		return;
 	}
 	if (!l->farewell) {
-		struct cn_trace *t = &l->sim->trace; /* its last record says that this was sent */
-		t->msg.at[t->rec.at[t->rec.n - 1].msg].submitted = first_request(c)->at;
+		l->sim->trace.msg.at[msg].submitted = first_request(c)->at;
 		l->engine.clients->sent(l->e, c, &first_request(c)->req);
 		drop_first(c);
 	}

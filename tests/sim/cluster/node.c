@@ -271,7 +271,7 @@ static void dl_sync_sent(void *env)
 	struct cn_node *n = env;
 
 	if (!n->outdated) { /* nobody gets a message of the synchronisation that a change cut */
-		cn_observe_sent(n, n->out[CN_OUT_SYNC]);
+		(void)cn_observe_sent(n, n->out[CN_OUT_SYNC]);
 	}
 	n->outdated = false;
 	n->out[CN_OUT_SYNC] = NULL;
@@ -306,12 +306,13 @@ static uint64_t features_of(const struct cn_node *n)
 	uint64_t parking =
 		CN_FEATURE_PARK |
 		(cn_sim_mask_has(o->no_trailers, n->idx) ? 0 : CN_FEATURE_FRAME_HANDOVER);
+	bool polls = o->hot != 0 && !cn_sim_mask_has(o->sleeps | o->no_trailers, n->idx);
 
 	if (cn_sim_mask_has(o->released, n->idx)) {
 		return released;
 	}
 	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
-	       (o->lease != 0 ? parking : 0);
+	       (o->lease != 0 ? parking : 0) | (polls ? CN_FEATURE_HOT : 0);
 }
 
 static void sync_op_done(void *env, const struct cn_limits *limits)
@@ -398,6 +399,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->hold_ns = o->hold;
 	ret->merge_ns = o->merge;
 	ret->lease_ns = o->lease;
+	ret->hot_ns = o->hot;
 	ret->merge_busy = o->unicast && !cn_sim_mask_has(o->silent, n->idx);
 	ret->window_size = o->window_size != 0 ? o->window_size : 50;
 	ret->max_messages = o->max_messages != 0 ? o->max_messages : 17;
@@ -610,6 +612,7 @@ void cn_node_count(const struct cn_node *n)
 	c->mark[CN_MARK_UNPARKED] += t->token_unparked;
 	c->mark[CN_MARK_HANDED_OVER] += t->token_handovers;
 	c->mark[CN_MARK_TRAILER] += t->frame_handovers;
+	c->mark[CN_MARK_OFFER_ACCEPTED] += t->offers_accepted;
 	c->mark[CN_MARK_PARK_AGAIN] += t->park_retx;
 	c->mark[CN_MARK_ACCELERATED] += t->mcast_behind;
 	c->mark[CN_MARK_TOKEN_AGAIN] += t->token_retx;

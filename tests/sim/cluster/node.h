@@ -82,6 +82,7 @@ struct cn_node {
 			   configuration */
 	/** Its last synchronisation agreed on short headers. */
 	bool short_ring;
+	bool settles_offer; /**< a message that leaves its queue now was sent as an offer */
 	uint8_t *scratch;
 	uint32_t scratch_cap;
 	uint32_t message; /**< that is being delivered, or was last */

@@ -66,8 +66,9 @@ static void note_tail(struct cn_node *n, const struct cn_mcast_hdr *h, struct cn
 {
 	bool moved = !cn_ring_id_equal(&n->tail_ring, &h->ring);
 
-	if (h->system_from != n->id || (!moved && (int32_t)(h->seq - n->tail_seq) <= 0)) {
-		return; /* sent again */
+	if (h->system_from != n->id || f->offered_by != 0 ||
+		(!moved && (int32_t)(h->seq - n->tail_seq) <= 0)) {
+		return; /* another's, or sent again */
 	}
 	if (f->begins) {
 		n->tail_old = false;
@@ -99,6 +100,7 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	}
 	uint32_t ring = cn_trace_ring(t, h.ring);
 	f.originator = h.system_from;
+	f.offered_by = h.nodeid != h.system_from ? h.nodeid : 0;
 	f.recovery = h.recovery;
 	f.asks = cn_park_kind_asks(data[CN_PACKET_KIND_AT]);
 	f.parked = cn_park_kind_is_parked(data[CN_PACKET_KIND_AT]);
@@ -107,6 +109,9 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	if (!h.recovery) {
 		read_packet(data, len, h.foreign, &f);
 		note_tail(s->node[t->proc.at[proc].node - 1], &h, &f);
+	} else if (len >= 2 * CN_WIRE_MCAST_LEN) {
+		s->cover.mark[CN_MARK_OFFER_OPEN] +=
+			data[CN_WIRE_MCAST_LEN + CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER;
 	}
 	*CN_TRACE_PUSH(&t->frame) = f;
 	r = cn_trace_add(t, CN_TR_FRAME_TX, proc);

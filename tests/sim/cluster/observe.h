@@ -15,6 +15,7 @@
 
 struct cn_node;
 struct cn_sim;
+struct cn_trace;
 
 /** The code of this node runs from here on; and has ended. */
 void cn_observe_enter(struct cn_node *n);
@@ -26,10 +27,15 @@ struct cn_node *cn_observe_node(void);
 void cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_t len);
 void cn_observe_rx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_t len);
 
-/** A message is delivered; is completely in frames; a configuration change is delivered. */
+/** A message is delivered; a configuration change is delivered. */
 void cn_observe_message(struct cn_node *n, const struct cn_msg *m);
-void cn_observe_sent(struct cn_node *n, const struct cn_out *out);
 void cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c);
+/** A message is completely in frames. @return its index in the trace */
+uint32_t cn_observe_sent(struct cn_node *n, const struct cn_out *out);
+/** @return the index that the node's next message will have, which has these bytes. */
+uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len);
+/** The last offer of this message, if there was one, has sent it. */
+void cn_observe_offer_sent(struct cn_trace *t, uint32_t msg);
 /** The cpg engine takes a new view. */
 void cn_observe_activate(struct cn_node *n);
 /** A client gets an event (ipc-shm/proto/request.h). */

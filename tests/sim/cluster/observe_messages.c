@@ -149,7 +149,22 @@ static uint32_t message_index(struct cn_node *n, const uint8_t *data, uint32_t l
 	return cn_trace_msg(t, &msg);
 }
 
-void cn_observe_sent(struct cn_node *n, const struct cn_out *out)
+uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len)
+{
+	uint64_t id = cn_trace_mix(cn_trace_bytes(0, data, len), n->id);
+	uint32_t count = cn_trace_map_get(&n->sent_like, id);
+	struct cn_trace_map like = {0};
+	uint32_t msg;
+
+	if (count != CN_TRACE_NONE) {
+		cn_trace_map_set(&like, id, count);
+	}
+	msg = message_index(n, data, len, n->id, false, &like);
+	cn_trace_map_fini(&like);
+	return msg;
+}
+
+uint32_t cn_observe_sent(struct cn_node *n, const struct cn_out *out)
 {
 	uint32_t len = out->head_len + out->body_len;
 	uint32_t msg;
@@ -166,13 +181,19 @@ void cn_observe_sent(struct cn_node *n, const struct cn_out *out)
 		memcpy(n->scratch + out->head_len, out->body, out->body_len);
 	}
 	msg = message_index(n, n->scratch, len, n->id, out->safe, &n->sent_like);
-	cn_trace_send(&n->sim->trace, n->proc, msg);
+	if (n->settles_offer) {
+		cn_observe_offer_sent(&n->sim->trace, msg);
+	} else {
+		cn_trace_send(&n->sim->trace, n->proc, msg);
+		n->sim->trace.msg.at[msg].offer = 0;
+	}
 	n->sim->cover.mark[CN_MARK_SHORT] += cn_short_is(n->scratch, len);
 	if (n->cut && out == n->out[CN_OUT_NORMAL]) {
 		n->cut = false;
 		n->cut_ends = !n->announced;
 		n->sim->trace.msg.at[msg].cut = n->cut_ends;
 	}
+	return msg;
 }
 
 void cn_observe_message(struct cn_node *n, const struct cn_msg *m)
@@ -189,6 +210,7 @@ void cn_observe_message(struct cn_node *n, const struct cn_msg *m)
 	if (!known->delivered) {
 		known->delivered = true;
 		known->frame = m->seq;
+		cn_observe_offer_sent(&n->sim->trace, msg);
 	}
 	cn_trace_deliver(&n->sim->trace, n->proc, msg, m->seq);
 	n->message = msg;

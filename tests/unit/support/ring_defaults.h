@@ -19,6 +19,7 @@ static inline void cn_totem_conf_default(struct cn_totem_conf *conf)
 		.hold_ns = CN_MS(561),
 		.merge_ns = CN_MS(200),
 		.lease_ns = CN_MS(5),
+		.hot_ns = CN_TOTEM_HOT_NS,
 		.window_size = 50,
 		.max_messages = 17,
 		.miss_count = 5,

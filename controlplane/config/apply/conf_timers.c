@@ -20,8 +20,6 @@
 #define HEARTBEATS_PER_TOKEN 10u
 /* A longer token timeout does not slow heartbeats: other nodes may have the default [ms]. */
 #define PACE_MAX_MS 3000u
-/* Corosync's patience grows up to so many nodes, unless the file writes the coefficient. */
-#define PATIENCE_NODES_MAX 16u
 /* A file with a shorter totem.token asks for fast failover under any name [ms]. */
 #define PATIENCE_TOKEN_MIN_MS 1000u
 /* What the hold timeout of the shortest token_retransmit comes to [ms]. */
@@ -148,11 +146,7 @@ static void patience(struct cn_conf_job *j, uint32_t written_ms)
 {
 	const struct cn_conf_totem *t = &j->c->totem;
 	struct cn_conf_detector *d = &j->c->detector;
-	uint64_t grown_ms =
-		written_ms + (PATIENCE_NODES_MAX - 2) * (uint64_t)t->token_coefficient_ms;
-	uint64_t token_ms = cn_conf_job_written(j, "totem.token_coefficient")
-				    ? t->token_ms
-				    : CN_MIN(grown_ms, (uint64_t)t->token_ms);
+	uint64_t token_ms = t->token_ms;
 	uint64_t consensus_ms = t->consensus_ms != 0 ? t->consensus_ms : 6 * token_ms / 5;
 	uint64_t corosync_ms = CN_MIN(token_ms, (uint64_t)t->silence_ms) + consensus_ms;
 	bool by_name = d->patience == CN_CONF_PATIENCE_AUTO && j->e->is_corosync &&

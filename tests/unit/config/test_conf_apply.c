@@ -402,6 +402,29 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 	}
 }
 
+static void cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs(void **state)
+{
+	char text[4096] = TOTEM(BEATS "patience: corosync\n") "nodelist {\n";
+	size_t len = strlen(text);
+	struct cn_conf_env e;
+	struct cn_conf_tree t;
+	struct cn_conf_diags d = {0};
+	struct cn_conf conf = {0};
+
+	(void)state;
+	for (unsigned id = 1; id <= 32; id++) {
+		len += (size_t)snprintf(text + len, sizeof text - len,
+			"node {\nnodeid: %u\nring0_addr: 127.0.0.%u\n}\n%s", id, id,
+			id == 32 ? "}\n" : "");
+	}
+	cn_fake_host(&e);
+	assert_int_equal(apply_on(&e, text, &t, &d, &conf), 0);
+	assert_int_equal(conf.detector.patience_ms, 22500 + 27000 + 300);
+	cn_conf_fini(&conf);
+	cn_conf_tree_fini(&t);
+	cn_conf_diag_fini(&d);
+}
+
 static void cn_conf_apply__patience__by_name_token_and_key(void **state)
 {
 	static const struct {
@@ -649,6 +672,7 @@ int main(void)
 		cmocka_unit_test(cn_conf_apply__case__values_or_error_at_its_line),
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
+		cmocka_unit_test(cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs),
 		cmocka_unit_test(cn_conf_apply__patience__by_name_token_and_key),
 		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),

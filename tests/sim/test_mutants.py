@@ -96,6 +96,7 @@ MUTANTS = {
     "restart_drops_member": "Q11",
     "crashes_add_up": "Q4",
     "crashed_not_held": "Q11",
+    "stopped_not_held": "Q11",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

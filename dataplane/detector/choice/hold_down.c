@@ -69,7 +69,9 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 
 	h->contact_since = 0;
 	h->failed = false;
-	if (clean) { /* so an operator can end a hold-down by restarting the daemon */
+	/* An operator can end a long hold-down by restarting the daemon. A patient ring has none,
+	 * and Pacemaker also fences a node whose daemon was stopped under it. */
+	if (clean && (!cn_detector_is_patient(d) || CN_MUTANT(stopped_not_held))) {
 		clear(h);
 		return;
 	}

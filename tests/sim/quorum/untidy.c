@@ -185,8 +185,7 @@ void cn_untidy_restart(struct cn_untidy *u, uint32_t idx, cn_ns length, bool is_
 	(is_reported ? cn_untidy_kill : power_cycle)(u, idx, length);
 }
 
-/** The daemon is stopped in good order, if it runs. */
-static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
+void cn_untidy_stop(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	struct cn_node *n = u->sim->node[idx];
 
@@ -201,7 +200,7 @@ static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 static void end_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	static void (*const ways[])(struct cn_untidy *, uint32_t, cn_ns) = {
-		power_cycle, cn_untidy_kill, stop_daemon};
+		power_cycle, cn_untidy_kill, cn_untidy_stop};
 
 	ways[cn_rng_below(&u->rng, CN_ARRAY_LEN(ways))](u, idx, length);
 }

@@ -198,6 +198,9 @@ void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon is killed, and its watcher tells the nodes that it reaches. */
 void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
+/** The daemon is stopped in good order, if it runs. */
+void cn_untidy_stop(struct cn_untidy *u, uint32_t idx, cn_ns length);
+
 /** The daemon of a patient ring is killed, and returns within the patience. Q11 applies.
  * is_reported: its watcher survives */
 void cn_untidy_restart(struct cn_untidy *u, uint32_t idx, cn_ns length, bool is_reported);

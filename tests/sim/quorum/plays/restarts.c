@@ -61,17 +61,33 @@ static void play_crashes_before_rejoining(struct cn_untidy *u)
 	}
 }
 
-/** A daemon returns after the others have dropped it, and no sooner than Corosync could. */
-static void play_late_restart(struct cn_untidy *u)
+/** The others have dropped node 3, whose daemon starts now. They take it in no sooner than Corosync
+ * could. */
+static void expect_slow_return(struct cn_untidy *u)
 {
-	const struct cn_sim_options *o = &u->sim->opt;
-
-	cn_untidy_kill(u, NODE_3, o->patience * 5 / 4);
-	pass(u, o->patience * 5 / 4 + cn_ns_min(o->silence, CN_SEC(3)) / 2);
+	pass(u, cn_ns_min(u->sim->opt.silence, CN_SEC(3)) / 2);
 	if (u->votes.voter[NODE_1].members == all_nodes(u)) {
 		cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE, "node 3 is taken in too soon");
 	}
-	expect_ring(u, o->silence);
+	expect_ring(u, u->sim->opt.silence);
+}
+
+static void play_late_restart(struct cn_untidy *u)
+{
+	cn_untidy_kill(u, NODE_3, u->sim->opt.patience * 5 / 4);
+	pass(u, u->sim->opt.patience * 5 / 4);
+	expect_slow_return(u);
+}
+
+/** A clean stop costs no patience. */
+static void play_clean_restart(struct cn_untidy *u)
+{
+	cn_untidy_stop(u, NODE_3, u->sim->opt.interval);
+	pass(u, u->sim->opt.interval);
+	if (u->votes.voter[NODE_1].members == all_nodes(u)) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 1 still waits for a ring");
+	}
+	expect_slow_return(u);
 }
 
 /** While a new daemon is alone, only dlm waits with its joins. Pacemaker must be back by then. */
@@ -149,6 +165,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(saved_guest, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(saved_guest, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_restart, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(clean_restart, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

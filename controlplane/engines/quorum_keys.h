@@ -16,5 +16,7 @@
 #define CN_KEY_WAITS_FOR_ALL "runtime.coronet.votes.wait_for_all"
 /** 1: an option can give quorum to two rings that share no node. */
 #define CN_KEY_MAY_SPLIT "runtime.coronet.votes.may_split"
+/** The fewest votes with which some of the members could have quorum; a reload reads it. */
+#define CN_KEY_LEAST_VOTES "runtime.coronet.votes.least"
 
 #endif

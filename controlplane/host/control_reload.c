@@ -9,6 +9,7 @@
 #include "controlplane/log/log.h"
 #include "dataplane/sync/exec_wire.h"
 #include "rings/base/clock.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
 
@@ -65,8 +66,17 @@ static void keys_renewed(void *env)
 	}
 }
 
-static const struct cn_reload_ops reload_ops = {
-	.apply = apply, .keys_renewed = keys_renewed, .rekey = cn_control_rekey_load};
+static bool is_member(void *env, uint32_t node)
+{
+	const struct cn_control *c = env;
+
+	return cn_ids_has(c->members, c->n_members, node);
+}
+
+static const struct cn_reload_ops reload_ops = {.apply = apply,
+	.keys_renewed = keys_renewed,
+	.is_member = is_member,
+	.rekey = cn_control_rekey_load};
 
 int cn_control_reload_open(struct cn_control *c)
 {

@@ -661,6 +661,12 @@ static uint32_t least_quorum(const struct cn_vote *v)
 	return least - v->device;
 }
 
+uint32_t cn_vote_least(const struct cn_vote *v)
+{
+	/* Expected votes that were lowered by hand count, too. */
+	return CN_MIN(least_quorum(v), v->quorum > v->device ? v->quorum - v->device : 1);
+}
+
 bool cn_vote_is_contested(const struct cn_vote *v)
 {
 	return votes_outside(v) >= least_quorum(v);

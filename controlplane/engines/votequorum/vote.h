@@ -226,6 +226,10 @@ struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_no
  * @param v state @return votes @role any */
 uint32_t cn_vote_spare(const struct cn_vote *v);
 
+/** The fewest votes with which some of the members could have quorum, now or later, without the
+ * others. The answer errs towards fewer. @param v state @return votes @role any */
+uint32_t cn_vote_least(const struct cn_vote *v);
+
 /** Could the nodes outside this ring have quorum, now or later, without one of its members? The
  * answer errs towards yes. Expected votes that are lowered by hand over there cannot be foreseen.
  * @param v state @return true if so @role any */

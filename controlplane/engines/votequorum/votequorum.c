@@ -167,6 +167,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, CN_KEY_DEVICE_VOTES, outlook.device);
 	put_u32(e, CN_KEY_TIE_NODE, outlook.tie_node);
 	put_u32(e, CN_KEY_WAITS_FOR_ALL, outlook.wait_for_all);
+	put_u32(e, CN_KEY_LEAST_VOTES, cn_vote_least(v));
 	put_u32(e, CN_KEY_MAY_SPLIT, cn_vote_may_split(v));
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
@@ -211,6 +212,7 @@ static void take_reconfigure(struct cn_vq *e, const struct cn_vq_wire *w)
 	switch (w->param) {
 	case CN_VQ_WIRE_EXPECTED:
 		cn_vote_set_expected(&e->vote, w->value);
+		e->set_since_reload = w->value;
 		break;
 	case CN_VQ_WIRE_VOTES:
 		cn_vote_set_votes(&e->vote, w->node, w->value);
@@ -315,7 +317,9 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 		}
 		break;
 	case CN_VQ_WIRE_RECONFIGURE:
-		cn_vq_changes_take(e, m->node, &w);
+		if (!cn_vq_changes_take(e, m->node, &w)) {
+			log_change_unsent(e);
+		}
 		take_reconfigure(e, &w);
 		break;
 	case CN_VQ_WIRE_QDEVICE_REG:
@@ -404,29 +408,7 @@ void cn_vq_polled(struct cn_vq *e)
 	}
 }
 
-static bool are_all_listed(const struct cn_vq *e)
-{
-	for (uint32_t i = 0; i < e->vote.now.n; i++) {
-		if (!cn_vq_conf_lists(e->host->keys, e->vote.now.id[i])) {
-			return false;
-		}
-	}
-	return true;
-}
-
-/**
- * A member that a reload removes stays in the ring for a moment, and the expected votes never fall
- * below the votes present. So they are lowered again once it has left, or its vote would be
- * expected for good. A ring that still has such a member must not do that: with that member's
- * vote it could be a second quorum.
- */
-static void finish_removal(struct cn_vq *e)
-{
-	if (e->removes && are_all_listed(e)) {
-		e->removes = false;
-		send_change(e, CN_VQ_WIRE_EXPECTED, e->conf.vote.expected);
-	}
-}
+static void finish_removal(struct cn_vq *e);
 
 static void sync_activate(void *env)
 {
@@ -504,10 +486,64 @@ static const char *read_conf(struct cn_vq *e, bool again)
 	return why;
 }
 
-static void reread(struct cn_vq *e)
+/** Puts the votes of e->conf into effect. @param expected replaces the configured ones; 0: no */
+static void configure(struct cn_vq *e, uint32_t expected)
 {
 	struct cn_vote_node old = *cn_vote_self(&e->vote);
 	const struct cn_vote_node *us;
+
+	if (expected != 0) {
+		send_change(e, CN_VQ_WIRE_EXPECTED, expected); /* so the report below has them */
+	}
+	cn_vote_configure(&e->vote, &e->conf.vote);
+	publish_conf(e);
+	cn_vq_publish(e);
+	cn_vq_announce(e, CN_VQ_DUE_SELF | CN_VQ_DUE_DEVICE);
+	us = cn_vote_self(&e->vote);
+	if (us->votes != old.votes) {
+		send_change(e, CN_VQ_WIRE_VOTES, us->votes);
+	}
+	if (us->expected != old.expected && expected == 0) {
+		send_change(e, CN_VQ_WIRE_EXPECTED, us->expected);
+	}
+}
+
+static bool are_all_listed(const struct cn_vq *e)
+{
+	for (uint32_t i = 0; i < e->vote.now.n; i++) {
+		if (!cn_vq_conf_lists(e->host->keys, e->vote.now.id[i])) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/**
+ * The votes of a reload that removes a member take effect in a ring without that member. Until then
+ * the expected votes could not fall below the votes present, and would stay too high for good.
+ *
+ * They take effect only if the nodes outside that ring cannot have quorum by the old votes. Those
+ * nodes may still run with the old file, and both sides would have quorum.
+ *
+ * Expected votes that were set since the reload are newer than the file's, and stand.
+ */
+static void finish_removal(struct cn_vq *e)
+{
+	if (!e->removes || !are_all_listed(e)) {
+		return;
+	}
+	if (cn_vote_is_contested(&e->vote)) {
+		cn_host_log(e->host, LOG_WARNING,
+			"The reloaded votes are not in effect: the nodes outside this ring could "
+			"have quorum. Stop the removed nodes, then reload again.");
+		return;
+	}
+	e->removes = false;
+	configure(e, e->set_since_reload);
+}
+
+static void reread(struct cn_vq *e)
+{
 	const char *why;
 
 	e->reread_at = CN_NEVER;
@@ -518,17 +554,11 @@ static void reread(struct cn_vq *e)
 	if (why != NULL) {
 		cn_host_log(e->host, LOG_CRIT, "%s", why);
 	}
-	cn_vote_configure(&e->vote, &e->conf.vote);
-	publish_conf(e);
-	cn_vq_publish(e);
-	cn_vq_announce(e, CN_VQ_DUE_SELF | CN_VQ_DUE_DEVICE);
-	us = cn_vote_self(&e->vote);
-	e->removes = (e->removes || us->expected < old.expected) && !are_all_listed(e);
-	if (us->votes != old.votes) {
-		send_change(e, CN_VQ_WIRE_VOTES, us->votes);
-	}
-	if (us->expected != old.expected) {
-		send_change(e, CN_VQ_WIRE_EXPECTED, us->expected);
+	e->set_since_reload = 0;
+	e->removes = e->conf.vote.listed_votes < e->vote.conf.listed_votes &&
+		     cn_vq_conf_lists(e->host->keys, e->host->node) && !are_all_listed(e);
+	if (!e->removes) {
+		configure(e, 0);
 	}
 }
 

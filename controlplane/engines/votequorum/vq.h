@@ -33,12 +33,13 @@ struct cn_vq {
 	bool polled;           /**< no need to wait for the device */
 	bool suspended;        /**< clients are told "no quorum", whatever the votes */
 	bool leaving;
-	bool removes;   /**< a reload has lowered the expected votes, and removed a member */
+	bool removes;   /**< a reload has removed a member, and `vote` lacks the votes of `conf` */
 	bool device_ok; /**< the configuration allows one */
 	char device[CN_VQ_WIRE_NAME + 1]; /**< name; empty: none is known */
 	struct cn_client *registering;    /**< waits for its QDEVICE_REG; or NULL */
 	uint32_t due;                     /**< enum cn_vq_due: not sent yet, for lack of room */
 	uint32_t announced; /**< own flags as last sent, other than within a synchronisation */
+	uint32_t set_since_reload; /**< the expected votes that were set since then; 0: none */
 	struct cn_vq_change expected_change;
 	struct cn_vq_change votes_change; /**< of this node */
 	cn_ns retry_at;

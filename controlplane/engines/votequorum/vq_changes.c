@@ -29,15 +29,33 @@ bool cn_vq_changes_send(struct cn_vq *e, uint8_t param, uint32_t node, uint32_t 
 	return true;
 }
 
-void cn_vq_changes_take(struct cn_vq *e, uint32_t sender, const struct cn_vq_wire *w)
+/** Sends the last change again. No change of this node is pending. */
+static bool repeat(struct cn_vq *e, struct cn_vq_change *c, uint8_t param)
+{
+	uint32_t node = param == CN_VQ_WIRE_EXPECTED ? CN_VQ_CHANGES_REPEAT : e->host->node;
+
+	c->repeats = cn_vq_changes_send(e, param, node, c->delivered);
+	return c->repeats;
+}
+
+bool cn_vq_changes_take(struct cn_vq *e, uint32_t sender, const struct cn_vq_wire *w)
 {
 	struct cn_vq_change *c = target_of(e, w);
+	bool own = sender == e->host->node;
 
-	if (c != NULL) {
-		c->n_pending -= sender == e->host->node && c->n_pending != 0;
-		c->holds = true;
+	if (c == NULL) {
+		return true;
+	}
+	c->n_pending -= own && c->n_pending != 0;
+	c->holds = true;
+	if (own && c->repeats) {
+		c->repeats = false;
+		return c->n_pending != 0 || w->value == c->delivered || repeat(e, c, w->param);
+	}
+	if (w->node != CN_VQ_CHANGES_REPEAT) {
 		c->delivered = w->value;
 	}
+	return true;
 }
 
 /** @return the number to report */
@@ -68,10 +86,10 @@ bool cn_vq_changes_restore(struct cn_vq *e, const struct cn_vq_wire *report)
 	bool sent = true;
 
 	if (is_undone(&e->votes_change, us->votes, report->votes)) {
-		sent = cn_vq_changes_send(e, CN_VQ_WIRE_VOTES, us->id, us->votes);
+		sent = repeat(e, &e->votes_change, CN_VQ_WIRE_VOTES);
 	}
 	if (is_undone(&e->expected_change, us->expected, report->expected)) {
-		sent = cn_vq_changes_send(e, CN_VQ_WIRE_EXPECTED, us->id, us->expected) && sent;
+		sent = repeat(e, &e->expected_change, CN_VQ_WIRE_EXPECTED) && sent;
 	}
 	return sent;
 }

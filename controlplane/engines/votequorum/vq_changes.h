@@ -13,20 +13,32 @@
 
 struct cn_vq;
 
+/** The node that a repeated change of the expected votes names. Corosync and older releases ignore
+ * that field. A node's votes need no such mark, because only that node repeats their change. */
+#define CN_VQ_CHANGES_REPEAT 0u
+
 /** The changes of one number. Zeroed: there has been none. */
 struct cn_vq_change {
 	uint32_t n_pending; /**< those that this node has sent, and that are not delivered yet */
 	uint32_t pending;   /**< the value of the last of those */
-	bool holds;         /**< the last change that was delivered has set the present value */
-	uint32_t delivered; /**< that value */
+	bool repeats;       /**< the first of those is a repeat */
+	uint32_t delivered; /**< the value of the last delivered change that was no repeat */
+	bool holds;         /**< nothing but a change or a repeat has set the number since */
 };
 
 /** Sends a change (RECONFIGURE). @return false: there is no room @role control */
 CN_MUST_CHECK bool cn_vq_changes_send(
 	struct cn_vq *e, uint8_t param, uint32_t node, uint32_t value);
 
-/** Notes a change that is delivered. @role control */
-void cn_vq_changes_take(struct cn_vq *e, uint32_t sender, const struct cn_vq_wire *w);
+/**
+ * Notes a change that is delivered. A repeat can be overtaken by a later change, and then undoes
+ * it. Its sender therefore repeats that later change. Repeats are told apart from changes, or two
+ * nodes could correct each other for ever.
+ *
+ * @return false: there was no room to repeat a change
+ * @role control
+ */
+CN_MUST_CHECK bool cn_vq_changes_take(struct cn_vq *e, uint32_t sender, const struct cn_vq_wire *w);
 
 /**
  * Gives a report of this node the numbers of its pending changes. The report is ordered behind

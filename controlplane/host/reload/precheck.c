@@ -109,7 +109,10 @@ static void conclude(struct cn_precheck *c)
 			cn_log(CN_LOG_MAIN, LOG_ERR,
 				"Reload rejected: invalid configuration on node %u: %s", m->id,
 				reason_of(c, m->id));
-			(void)snprintf(why, sizeof why, "node %u: %s", m->id, reason_of(c, m->id));
+			if (rc == 0 || m->id == q->asker) {
+				(void)snprintf(
+					why, sizeof why, "node %u: %s", m->id, reason_of(c, m->id));
+			}
 			rc = -EINVAL;
 		}
 	}

@@ -72,16 +72,19 @@ void cn_agree_begin(struct cn_agree *a, uint32_t asker, const uint32_t *members,
 	}
 }
 
-/** Notes whom a valid file removes. The asker's list replaces those of the others. */
+/** Notes whom a valid file removes. The asker's list decides; without it, all others must agree. */
 static void take_removed(struct cn_agree *a, uint32_t node, const struct cn_agree_msg *m)
 {
+	bool replaces = !a->has_list || node == a->asker;
+
 	if (a->has_own_list) {
 		return;
 	}
+	a->has_list = true;
 	a->has_own_list = node == a->asker;
 	for (struct cn_agree_member *k = a->member; k < a->member + a->n_members; k++) {
-		k->removed = cn_ids_has(m->removed, m->n_removed, k->id) ||
-			     (k->removed && !a->has_own_list);
+		k->removed =
+			cn_ids_has(m->removed, m->n_removed, k->id) && (replaces || k->removed);
 	}
 }
 

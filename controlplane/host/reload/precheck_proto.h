@@ -69,6 +69,7 @@ struct cn_agree {
 	uint64_t round;     /**< of this question; keeps counting */
 	uint32_t n_members; /**< who is asked */
 	uint32_t asker;
+	bool has_list;     /**< some file is valid */
 	bool has_own_list; /**< the asker's file is valid, and decides who is removed */
 	struct cn_agree_member {
 		uint32_t id;
@@ -93,7 +94,8 @@ void cn_agree_begin(struct cn_agree *a, uint32_t asker, const uint32_t *members,
  *
  * A member that the reload removes has no veto, and is not waited for. Its file no longer lists it,
  * so it refuses, and the others would expect its vote for good. The asker's file says who is
- * removed. If the asker refuses, it may be the removed node itself, and the others' files say it.
+ * removed. If the asker refuses, it may be the removed node itself, and a node is removed only if
+ * every valid file says so.
  *
  * @param node the sender
  * @return true: it counts

@@ -10,6 +10,7 @@
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/config/conf_digest.h"
 #include "controlplane/config/conf_reload.h"
+#include "controlplane/engines/quorum_keys.h"
 #include "controlplane/log/log.h"
 #include "ipc-shm/proto/codes.h"
 #include "rings/base/integer.h"
@@ -90,12 +91,52 @@ static const char *reason(const struct cn_conf_diags *d, int rc)
 	return strerrordesc_np(-rc);
 }
 
+/**
+ * Refuses a file that removes members which could have quorum by themselves. They would go on with
+ * the old votes, and this node with the new ones, so both sides would have quorum for good.
+ */
+static int refuse_split(struct cn_reload *c, struct cn_conf_reload *r, struct cn_conf_diags *d)
+{
+	const struct cn_conf *old = c->conf.conf;
+	uint32_t least = cn_map_u32(c->conf.keys, CN_KEY_LEAST_VOTES, 0);
+	uint32_t first = 0;
+	uint32_t n = 0;
+	uint64_t votes = 0;
+
+	for (size_t i = 0; least != 0 && i < old->n_nodes; i++) {
+		uint32_t id = old->nodes[i].nodeid;
+
+		if (cn_conf_find_node(&r->conf, id) == NULL &&
+			c->conf.ops->is_member(c->conf.env, id)) {
+			first = n++ == 0 ? id : first;
+			votes += old->nodes[i].quorum_votes;
+		}
+	}
+	if (least == 0 || votes < least) {
+		return 0;
+	}
+	cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0,
+		"the running nodes that this file removes could have a quorum of their own: stop "
+		"node %u%s first",
+		first, n > 1 ? " and the other removed nodes" : "");
+	cn_conf_reload_fini(r);
+	return -EINVAL;
+}
+
+/** Reads the file with the latest names, for a reload or its pre-check. */
+static int read_file(struct cn_reload *c, struct cn_conf_diags *d, struct cn_conf_reload *ret)
+{
+	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, d, ret);
+
+	return rc == 0 ? refuse_split(c, ret, d) : rc;
+}
+
 int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap, uint32_t *ret_removed,
 	uint32_t *ret_n_removed)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_reload r;
-	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, &d, &r);
+	int rc = read_file(c, &d, &r);
 
 	(void)snprintf(ret_text, cap, "%s", rc == 0 ? "" : reason(&d, rc));
 	if (rc == 0) {
@@ -256,7 +297,7 @@ static int renew(struct cn_reload *c)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_reload r;
-	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, &d, &r);
+	int rc = read_file(c, &d, &r);
 	bool log;
 
 	rc = rc == 0 ? renew_secret(c, &r, &d) : rc;

@@ -26,6 +26,8 @@ struct cn_reload_ops {
 	void (*apply)(void *env, const struct cn_conf *conf, bool warn);
 	/** The keys are the file's again: publishes those that only the planes know. */
 	void (*keys_renewed)(void *env);
+	/** Whether this node is in the ring. It is called only with votequorum. */
+	bool (*is_member)(void *env, uint32_t node);
 	/**
 	 * Begins to change to the encryption key of a file that is about to be applied; may be
 	 * NULL.

@@ -14,6 +14,7 @@ import vsrun
 from checks import expect
 
 VOTES = "quorum {\n\tprovider: corosync_votequorum\n}\n"
+TWO_NODE = VOTES.replace("}", "\ttwo_node: 1\n}")
 # Longer than the 10 s in which a member has to check its file.
 PATIENT = {"token": 10000, "patience": "corosync"}
 STALE = "is not in effect"
@@ -22,10 +23,10 @@ STALE = "is not in effect"
 class Ring(netns.Cluster):
     """Nodes with votequorum, and their administrator's commands."""
 
-    def __init__(self, args, n, transport="udpu", totem=None):
+    def __init__(self, args, n, transport="udpu", totem=None, votes=VOTES):
         kind = netns.Coronet.of_build(args.build)
         super().__init__(dict.fromkeys(range(1, n + 1), kind), transport=transport, totem=totem,
-                         extra=VOTES)
+                         extra=votes)
         self.form = transport, totem
         self.coronet = os.path.join(os.path.abspath(args.build), "apps", "coronet", "coronet")
 
@@ -90,6 +91,41 @@ def removed(args, transport, own_file, caller=1):
     return "two of three have quorum"
 
 
+def would_split(args, n, kept, edited, caller=1):
+    """The files of the nodes `edited` keep only the first `kept` of n nodes. The others run, and
+    would have a quorum of their own. Once they are stopped, the same reload succeeds."""
+    with formed(args, n, "knet", {"token": 1000}, TWO_NODE if n == 2 else VOTES) as c:
+        stay, go = list(c.nodes)[:kept], list(c.nodes)[kept:]
+        c.write(edited, listed=stay)
+        expect(not c.reload(caller), "reloaded although the removed nodes keep a quorum")
+        c.wait_log(caller, f"stop node {go[0]}")
+        expect(not any("Configuration reloaded" in c.log_text(i) for i in c.nodes),
+               "a node has reloaded")
+        for i in go:
+            c.stop(i)
+        c.wait_ring(stay)
+        expect(c.reload(1), f"refused:\n{c.log_text(1)}")
+        c.wait_expected(kept, *stay)
+    return "refused until they are stopped"
+
+
+def would_split_unchecked(args):
+    """A ring with Corosync has no pre-check, so the node refuses its file by itself."""
+    try:
+        kinds = {1: netns.Coronet.of_build(args.build), 2: netns.Corosync()}
+    except netns.NetnsError as e:
+        raise vsrun.NotRun(e) from None
+    with netns.Cluster(kinds, transport="udpu", extra=TWO_NODE) as c:
+        c.start()
+        c.wait_ring([1, 2])
+        c.set_conf(1, netns.conf_text({1: c.nodes[1].addr}, "udpu", None,
+                                      {"state_dir": c.nodes[1].state_dir}, VOTES))
+        c.run(1, ["corosync-cfgtool", "-R"], env=kinds[1].load_env(), check=False)
+        c.wait_log(1, "stop node 2")
+        expect("Configuration reloaded" not in c.log_text(1), "node 1 has reloaded")
+    return "refused"
+
+
 def stays(args):
     """A node that the others' files list keeps its veto, also if its own file leaves it out."""
     with formed(args, 3) as c:
@@ -113,13 +149,14 @@ def stays(args):
     return "refused, named, and taken"
 
 
-def switched_off(args):
+def switched_off(args, n):
     """The ring waits for a silent host for longer than a member may take to answer."""
-    with formed(args, 3, totem=PATIENT) as c:
-        c.partition([1, 2])
-        c.write((1, 2), listed=(1, 2))
+    with formed(args, n, totem=PATIENT, votes=TWO_NODE if n == 2 else VOTES) as c:
+        stay = list(range(1, n))
+        c.partition(stay)
+        c.write(stay, listed=stay)
         expect(c.reload(1), f"refused:\n{c.log_text(1)}")
-        c.wait_expected(2, 1, 2)
+        c.wait_expected(n - 1, *stay)
     return "waited, and reloaded"
 
 
@@ -149,7 +186,12 @@ def main():
         ("removed, with its old file", lambda a: removed(a, "knet", "old")),
         ("removed by its own reload", lambda a: removed(a, "knet", "same", caller=4)),
         ("a node that stays has a veto", stays),
-        ("switched off", switched_off),
+        ("would split, two_node", lambda a: would_split(a, 2, 1, (1, 2))),
+        ("would split, five to two", lambda a: would_split(a, 5, 2, (1, 2, 3, 4, 5))),
+        ("would split, by one file", lambda a: would_split(a, 3, 1, (1,), caller=2)),
+        ("would split, beside Corosync", would_split_unchecked),
+        ("switched off, one of three", lambda a: switched_off(a, 3)),
+        ("switched off, one of two", lambda a: switched_off(a, 2)),
         ("cut off for a while", lambda a: interrupted(a, False)),
         ("paused for a while", lambda a: interrupted(a, True))])
 

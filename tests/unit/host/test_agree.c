@@ -183,6 +183,20 @@ static void agree_answer__removed_member__no_veto_and_not_waited_for(void **stat
 	assert_int_equal(vetoes(&a), 1);
 }
 
+static void agree_answer__askers_file_is_invalid__only_all_others_remove_it(void **state)
+{
+	struct cn_agree a = {0};
+
+	(void)state;
+	for (uint32_t first = 0; first <= 1; first++) {
+		cn_agree_begin(&a, 1, members, 3);
+		assert_true(say(&a, 1, a.round, true, 0));
+		assert_true(say(&a, 4, a.round, false, first));
+		assert_true(say(&a, 9, a.round, false, 1 - first));
+		assert_int_equal(vetoes(&a), 1);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -193,6 +207,7 @@ int main(void)
 		cmocka_unit_test(agree_answer__of_all_members__complete),
 		cmocka_unit_test(agree_decode__removed_nodes__the_same_unless_cut_off),
 		cmocka_unit_test(agree_answer__removed_member__no_veto_and_not_waited_for),
+		cmocka_unit_test(agree_answer__askers_file_is_invalid__only_all_others_remove_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -81,6 +81,13 @@ static bool host_sync_send(void *env, uint16_t function, const void *body, uint3
 	return put(&((struct node *)env)->state, function, body, len);
 }
 
+static void host_log(void *env, int level, const char *text)
+{
+	(void)env;
+	(void)level;
+	(void)text;
+}
+
 static void host_sync_done(void *env)
 {
 	(void)env;
@@ -172,6 +179,7 @@ static void start(struct node *n, uint32_t id)
 		.clients = &fake_client_api,
 		.keys = cn_cmap_store_map(n->store),
 		.now = host_now,
+		.log = host_log,
 		.send = host_send,
 		.sync_send = host_sync_send,
 		.sync_done = host_sync_done,
@@ -349,33 +357,126 @@ static void votes__of_a_node_whose_device_votes_meanwhile__they_stand(void **sta
 	}
 }
 
-/** The first node's list keeps only itself, while the second is still a member. */
-static void expected_votes__member_removed_by_a_reload__fall_once_it_has_left(void **state)
+/** Node 2 repeats a change, and a later one is ordered before that. */
+static void expected_votes__repeat_is_overtaken__the_later_change_stands(void **state)
 {
-	struct node *n = &nodes[0];
-	struct cn_view alone = {.rep = 1, .n_members = 1, .members = &n->host.node};
-	char key[64];
+	struct queue report;
 
 	(void)state;
-	assert_int_equal(cn_map_set_u32(n->host.keys, "nodelist.node.0.nodeid", 1), 0);
+	become_quorate();
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 2);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
+	report = nodes[1].port;
+	nodes[1].port.n = 0;
+	deliver(0, &nodes[0].port);
+	deliver(1, &report);
+	assert_int_equal(n_changes, 2);
+	change(0, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, CLUSTER - 3);
+	deliver_all();
+	assert_everywhere(EXPECTED, CLUSTER - 3);
+}
+
+static void votes__repeat_is_overtaken__the_later_change_stands(void **state)
+{
+	struct queue report;
+
+	(void)state;
+	become_quorate();
+	change(0, CN_REQ_VOTEQUORUM_SETVOTES, 2, 2);
+	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
+	report = nodes[1].port;
+	nodes[1].port.n = 0;
+	deliver(0, &nodes[0].port);
+	deliver(1, &report);
+	change(0, CN_REQ_VOTEQUORUM_SETVOTES, 2, 3);
+	deliver_all();
+	assert_everywhere("runtime.coronet.votes.total", 4);
+}
+
+/** The first node has `votes` of the cluster's, and no device decides. */
+static void weigh_first(uint32_t votes)
+{
+	for (uint32_t i = 0; i < NODES; i++) {
+		struct node *n = &nodes[i];
+
+		device(i, CN_REQ_VOTEQUORUM_MASTER_WINS, 0);
+		assert_int_equal(cn_map_set_u32(n->host.keys, "nodelist.node.0.nodeid", 1), 0);
+		assert_int_equal(
+			cn_map_set_u32(n->host.keys, "nodelist.node.0.quorum_votes", votes), 0);
+		engine->control->on_time(n->e, host_now(n));
+		deliver_all();
+	}
+}
+
+/** The first node's list keeps only itself, while the second is still a member. */
+static void remove_others(void)
+{
+	struct node *n = &nodes[0];
+	char key[64];
+
 	for (uint32_t i = 1; i < CLUSTER; i++) {
 		(void)snprintf(key, sizeof key, "nodelist.node.%u.ring0_addr", i);
 		assert_int_equal(n->host.keys->ops->del(n->host.keys, key), 0);
 	}
 	engine->control->on_time(n->e, host_now(n));
+}
+
+/** The first node forms a ring of its own. @return the votes that it expects there */
+static uint32_t go_alone(void)
+{
+	struct node *n = &nodes[0];
+	struct cn_view alone = {
+		.rep = 1, .ring_seq = ring_seq + 4, .n_members = 1, .members = &n->host.node};
+
+	engine->ordered->sync_init(n->e, &alone);
+	engine->ordered->sync_activate(n->e);
+	deliver(0, &n->port);
+	return cn_map_u32(n->host.keys, EXPECTED, 0);
+}
+
+static void removal__of_a_minority__expected_votes_fall_once_it_has_left(void **state)
+{
+	(void)state;
+	weigh_first(5);
+	remove_others();
 	deliver_all();
 	ring_begins();
 	device(0, CN_REQ_VOTEQUORUM_POLL, 0);
 	device(1, CN_REQ_VOTEQUORUM_POLL, 0);
 	ring_ends();
-	assert_int_equal(n->port.n, 0);
-	assert_everywhere(EXPECTED, NODES);
-	alone.ring_seq = ring_seq + 4;
-	engine->ordered->sync_init(n->e, &alone);
-	engine->ordered->sync_activate(n->e);
-	deliver(0, &n->port);
-	assert_int_equal(cn_map_u32(n->host.keys, EXPECTED, 0), 1);
-	assert_true(n->quorate);
+	assert_int_equal(nodes[0].port.n, 0);
+	assert_int_equal(go_alone(), 5);
+	assert_true(nodes[0].quorate);
+}
+
+static void removal__the_others_could_have_quorum__this_ring_gets_none(void **state)
+{
+	(void)state;
+	weigh_first(1);
+	remove_others();
+	deliver_all();
+	assert_int_equal(go_alone(), CLUSTER);
+	assert_false(nodes[0].quorate);
+}
+
+static void removal__the_ring_breaks_before_any_delivery__this_ring_gets_no_quorum(void **state)
+{
+	(void)state;
+	weigh_first(1);
+	remove_others();
+	assert_int_equal(go_alone(), CLUSTER);
+	assert_false(nodes[0].quorate);
+}
+
+static void removal__expected_votes_are_set_meanwhile__they_stand(void **state)
+{
+	(void)state;
+	weigh_first(5);
+	remove_others();
+	deliver_all();
+	change(1, CN_REQ_VOTEQUORUM_SETEXPECTED, 0, 7);
+	deliver_all();
+	assert_int_equal(go_alone(), 7);
 }
 
 int main(void)
@@ -390,7 +491,12 @@ int main(void)
 		T(expected_votes__overtake_the_vote_of_another_device__they_stand),
 		T(expected_votes__both_nodes_change_them__the_later_change_stands),
 		T(votes__of_a_node_whose_device_votes_meanwhile__they_stand),
-		T(expected_votes__member_removed_by_a_reload__fall_once_it_has_left),
+		T(expected_votes__repeat_is_overtaken__the_later_change_stands),
+		T(votes__repeat_is_overtaken__the_later_change_stands),
+		T(removal__of_a_minority__expected_votes_fall_once_it_has_left),
+		T(removal__the_others_could_have_quorum__this_ring_gets_none),
+		T(removal__the_ring_breaks_before_any_delivery__this_ring_gets_no_quorum),
+		T(removal__expected_votes_are_set_meanwhile__they_stand),
 	};
 
 	return cmocka_run_group_tests_name("votequorum_ring", tests, NULL, NULL);

@@ -40,10 +40,10 @@ def said(c, nodes, text, seconds=60):
         time.sleep(0.1)
 
 
-def cluster(args, how, first=None):
+def cluster(args, how, first=None, totem=None):
     kind, stuck = netns.Coronet.of_build(args.build), Stuck.of_build(args.build)
     stuck.how = how
-    return netns.Cluster({1: first or kind, 2: kind, 3: stuck}, extra=LIMIT)
+    return netns.Cluster({1: first or kind, 2: kind, 3: stuck}, totem=totem, extra=LIMIT)
 
 
 def waits(args):
@@ -61,6 +61,20 @@ def waits(args):
         time.sleep(1)
         c.wait_ring([1, 2])
     return "left out"
+
+
+def patient(args):
+    """A ring may wait token and consensus for a silent host, so no shorter limit takes effect."""
+    with cluster(args, "wait", totem={"token": 5000, "consensus": 7000}) as c:
+        c.start(1, 2)
+        c.wait_ring([1, 2])
+        begun = time.monotonic()
+        c.start(3)
+        said(c, [1, 2, 3], "Service synchronisation timed out")
+        waited = time.monotonic() - begun
+        if waited < 5 + 7 + 1:
+            raise vsrun.Failed(f"given up after {waited:.1f} s, within the ring's patience")
+    return "waited for the patience"
 
 
 def blocks(args):
@@ -94,7 +108,7 @@ def mixed(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("waits for ever", waits), ("control thread blocked", blocks),
-                       ("mixed ring", mixed)])
+                       ("long patience", patient), ("mixed ring", mixed)])
 
 
 if __name__ == "__main__":

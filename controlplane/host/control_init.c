@@ -215,6 +215,7 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 		.engine_dir = c->conf.engine_dir,
 		.exact_bind = c->conf.exact_bind,
 		.embedded = c->conf.guest != NULL,
+		.watched = c->conf.guest == NULL || c->conf.guest->watcher != NULL,
 		.realtime = c->conf.guest == NULL && cn_realtime_enter(conf),
 		.n_clients = CN_SERVER_CLIENTS,
 		.loader_ops = &cn_control_engines_ops,

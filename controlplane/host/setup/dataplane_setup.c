@@ -174,7 +174,8 @@ static struct cn_recorder *take_recorder(struct cn_arena *arena)
 	return cn_recorder_init(cn_arena_carve(arena, size, CN_CACHE_LINE), CN_PLANES_RECORDS);
 }
 
-static int take_memory(struct cn_planes *p, bool exact_bind, char *errbuf, size_t errlen)
+static int take_memory(
+	struct cn_planes *p, const struct cn_planes_conf *conf, char *errbuf, size_t errlen)
 {
 	struct cn_pool_conf data = {.n = 2 * p->conf->totem.window_frames + FRAMES_UNDER_WAY,
 		.n_reserve = FRAMES_RESERVE,
@@ -184,8 +185,9 @@ static int take_memory(struct cn_planes *p, bool exact_bind, char *errbuf, size_
 		.n_reserve = 1,
 		.home = CN_PLANE_CONTROL};
 	int rc = cn_uplink_prepare(&p->uplink, p->conf,
-		&(struct cn_uplink_want){
-			.exact_bind = exact_bind, .priority = p->realtime ? POLL_PRIORITY : 0},
+		&(struct cn_uplink_want){.exact_bind = conf->exact_bind,
+			.watched = conf->watched,
+			.priority = p->realtime ? POLL_PRIORITY : 0},
 		&data, errbuf, errlen);
 	size_t size;
 
@@ -474,7 +476,7 @@ enum cn_exit_status cn_planes_open(
 	p->office = conf->office;
 	p->realtime = conf->realtime;
 	p->embedded = conf->embedded;
-	rc = take_memory(p, conf->exact_bind, errbuf, errlen);
+	rc = take_memory(p, conf, errbuf, errlen);
 	if (rc != 0) {
 		return CN_EXIT_TRANSPORT;
 	}

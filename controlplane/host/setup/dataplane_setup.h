@@ -66,6 +66,7 @@ struct cn_planes_conf {
 	const char *engine_dir;     /**< directory of engine modules */
 	bool exact_bind;    /**< the local node was named: bind its address, several on one host */
 	bool embedded;      /**< the application runs the poll core: start no thread */
+	bool watched;       /**< a watcher is started to report a crash */
 	bool realtime;      /**< run the poll thread as real-time, below the control thread */
 	uint32_t n_clients; /**< most client handles */
 	struct cn_office *office; /**< of the engines on the control plane; outlives the planes */

@@ -130,7 +130,7 @@ const struct cn_links_conf *cn_uplink_links(const struct cn_conf *conf, struct c
 	return ret;
 }
 
-static void fill_rdma(struct cn_uplink *u)
+static void fill_rdma(struct cn_uplink *u, bool watched)
 {
 	static const enum cn_rdma_data data[] = {
 		[CN_CONF_DATA_AUTO] = CN_RDMA_DATA_AUTO,
@@ -152,6 +152,7 @@ static void fill_rdma(struct cn_uplink *u)
 		.control_traffic_class = (uint8_t)(c->control_dscp << 2),
 		.ack_timeout = c->ack_timeout,
 		.retry_count = c->retry_count,
+		.watched = watched,
 		.block = u->conf->totem.idle == CN_CONF_BLOCK,
 		.hugepages = cn_uplink_hugepages(u->conf),
 		.window = CN_MAX(window, CN_PLANES_WINDOW_OFFER)};
@@ -190,7 +191,7 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 	if (conf->totem.transport == CN_CONF_DPDK) {
 		fill_dpdk(u, want->priority);
 	} else if (conf->totem.transport == CN_CONF_RDMA) {
-		fill_rdma(u);
+		fill_rdma(u, want->watched);
 	}
 	return 0;
 }

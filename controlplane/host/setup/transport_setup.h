@@ -32,6 +32,7 @@ struct cn_uplink {
 /** What a configuration does not say. */
 struct cn_uplink_want {
 	bool exact_bind; /**< bind exactly the own address */
+	bool watched;    /**< a watcher is started to report a crash */
 	int priority;    /**< SCHED_RR of poll threads; 0: none */
 };
 

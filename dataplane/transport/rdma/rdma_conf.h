@@ -32,6 +32,7 @@ struct cn_rdma_conf {
 	uint8_t ack_timeout;           /**< 4.096 us * 2^n until a packet is sent again; 1 to 31 */
 	uint8_t retry_count;           /**< repetitions until a peer counts as gone; 1 to 6 */
 	bool block;                    /**< the poll thread sleeps: open a completion channel */
+	bool watched;                  /**< a watcher is started to report this node's crash */
 	bool stepped; /**< no thread for connections: the caller steps them (tests) */
 	enum cn_hugepages_want hugepages;
 	uint32_t window; /**< frames of a ring that are to be in flight at a time */

@@ -20,9 +20,10 @@ void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 		.ud_qpn = htonl(m->port->ud_qpn),
 		.elem = htonl(CN_MIN(m->port->mem.elem_size, CN_FRAME_MAX)),
 		.mtu = htonl(m->port->mtu),
-		.flags = htonl(CN_RDMA_HELLO_PATH_MTU | CN_RDMA_HELLO_DIRECT |
-			       (m->t->conf.detector ? CN_RDMA_HELLO_WATCHED : 0) |
-			       (m->port->bulk_lack == NULL ? CN_RDMA_HELLO_BULK : 0))};
+		.flags = htonl(
+			CN_RDMA_HELLO_PATH_MTU | CN_RDMA_HELLO_DIRECT |
+			(m->t->conf.detector && m->port->conf.watched ? CN_RDMA_HELLO_WATCHED : 0) |
+			(m->port->bulk_lack == NULL ? CN_RDMA_HELLO_BULK : 0))};
 }
 
 bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)

@@ -141,6 +141,7 @@ static void connect__with_a_detector__only_an_unwatched_peers_disconnect_counts(
 {
 	(void)state;
 	bed_detector = true;
+	bed_conf.watched = true;
 	bed_form(2, CN_RDMA_DATA_RC);
 	for (uint32_t from = 1; from <= 2; from++) {
 		fabric.cut[2 - from] = true;
@@ -155,7 +156,7 @@ static void connect__with_a_detector__only_an_unwatched_peers_disconnect_counts(
 	bed_kill(2);
 	bed_turn(3);
 	assert_int_equal(bed[0].n_lost, 0);
-	bed_detector = false; /* its hello is that of release 0.6.0 */
+	bed_conf.watched = false; /* an embedded node, or one of release 0.6.0 */
 	assert_int_equal(bed_open(2, 2), 0);
 	bed_turn(3000);
 	bed_kill(2);

@@ -50,6 +50,7 @@ static void port__reopened_with_a_detector__nobody_is_taken_for_dead(void **stat
 {
 	(void)state;
 	bed_detector = true;
+	bed_conf.watched = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	fabric_async(0, IBV_EVENT_CQ_ERR);
 	bed_turn(2000);

@@ -11,7 +11,7 @@ dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories
 sim_wrap = []
 foreach name : ['cn_memb_step', 'cn_channel_command', 'cn_channel_event', 'cn_ring_init',
     'cn_totem_on_frame', 'cn_pacer_admit', 'cn_path_mtu_reassemble', 'cn_offer_make',
-    'cn_offer_settle']
+    'cn_offer_settle', 'cn_outbox_send_lent']
   sim_wrap += '-Wl,--wrap=' + name
 endforeach
 

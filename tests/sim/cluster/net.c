@@ -374,7 +374,9 @@ void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t 
 {
 	for (uint32_t i = 0; i < n; i++) {
 		struct packet *p = to_packet(tx[i].frame);
-		if (p->len > 3 && p->data[3] == CN_WIRE_MCAST) {
+		enum cn_packet_class kind = cn_packet_classify(p->data, p->len);
+
+		if (kind == CN_CLASS_ORDERED || kind == CN_CLASS_PARK) {
 			cn_observe_tx(t->net->sim, t->proc, p->data, p->len);
 		}
 		packet_put(p);

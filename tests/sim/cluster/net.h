@@ -56,6 +56,7 @@ void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len
 /**
  * A full send buffer, or the pacer, holds tx[0..n) back. Frames among them have their numbers and
  * may be delivered here, though they are lost if the ring ends first: they are written down.
+ * So are the PARK packets, which would otherwise seem to follow a frame that hands the token over.
  */
 void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 

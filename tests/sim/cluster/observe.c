@@ -366,6 +366,8 @@ uint32_t __real_cn_pacer_admit(
 	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
 uint32_t __wrap_cn_pacer_admit(
 	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
+void __real_cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to);
+void __wrap_cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to);
 const uint8_t *__real_cn_path_mtu_reassemble(
 	struct cn_detector *d, const uint8_t *data, uint32_t len, uint32_t *ret_len);
 const uint8_t *__wrap_cn_path_mtu_reassemble(
@@ -380,6 +382,20 @@ const uint8_t *__wrap_cn_path_mtu_reassemble(
 		cn_observe_rx(running->sim, running->proc, packet, *ret_len);
 	}
 	return packet;
+}
+
+/** A frame of a recovery that finds the send buffer full is dropped, and yet it has its number. */
+void __wrap_cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
+{
+	static uint8_t flat[CN_WIRE_MCAST_MAX];
+	uint64_t dropped = cn_core_stats(c)->tx_dropped;
+
+	__real_cn_outbox_send_lent(c, f, to);
+	if (running != NULL && cn_core_stats(c)->tx_dropped != dropped &&
+		cn_packet_classify(f->data, f->len) == CN_CLASS_ORDERED) {
+		cn_frame_copy(f, 0, flat, f->total);
+		cn_observe_tx(running->sim, running->proc, flat, f->total);
+	}
 }
 
 uint32_t __wrap_cn_pacer_admit(

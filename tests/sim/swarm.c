@@ -283,7 +283,7 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 }
 
 /**
- * Every fifth seed has a hot ring, and so `--first 2 --step 5` runs only those. Its clients mostly
+ * Every fifth seed has a hot ring, and so `--first 5 --step 5` runs only those. Its clients mostly
  * send what can be offered, and often enough for an offer to be open when a fault strikes. In some
  * runs one node sleeps, so that rings turn hot and back as it comes and goes.
  */
@@ -291,7 +291,7 @@ static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 {
 	struct cn_rng r = cn_rng_init(seed, 75);
 
-	if (seed % 5 != 2) {
+	if (seed % 5 != 0) {
 		return;
 	}
 	o->hot = o->latency * cn_rng_range(&r, 1, 10);

@@ -39,7 +39,8 @@ enum cn_verdict cn_evs_store_late(struct cn_memb *m)
 	if (m->old == NULL || m->in.mcast.recovery) {
 		return CN_DROP_STALE;
 	}
-	if (!cn_pack_wire_is_valid(m->frame, CN_WIRE_MCAST_LEN, m->in.mcast.foreign)) {
+	if (!cn_pack_wire_is_valid(m->frame, CN_WIRE_MCAST_LEN, m->in.mcast.foreign) ||
+		cn_packet_is_open_offer(m->frame->data, m->frame->len)) {
 		return CN_DROP_PACK; /* the recovery brings a sound copy */
 	}
 	if (cn_open_offer_is_owed(m) && cn_open_offer_is_refuted(m, &m->in.mcast)) {

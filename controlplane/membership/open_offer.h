@@ -42,7 +42,7 @@ struct cn_frame *cn_open_offer_frame(struct cn_memb *m);
 static inline bool cn_open_offer_is_in(const struct cn_frame *f)
 {
 	return f->len >= 2 * CN_WIRE_MCAST_LEN &&
-	       f->data[CN_WIRE_MCAST_LEN + CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER;
+	       cn_packet_is_open_offer(f->data + CN_WIRE_MCAST_LEN, CN_WIRE_MCAST_LEN);
 }
 
 #endif

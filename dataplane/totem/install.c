@@ -23,8 +23,7 @@ static void old_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
  * have another one for an open offer's number, so it waits for the transitional configuration. */
 static bool is_open_offer(const struct cn_frame *f)
 {
-	return f->len > CN_PACKET_KIND_AT && f->data[CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER &&
-	       !CN_MUTANT(open_offer_regular);
+	return cn_packet_is_open_offer(f->data, f->len) && !CN_MUTANT(open_offer_regular);
 }
 
 /** Old frames up to the first hole, or the first SAFE one that may be missing somewhere. */

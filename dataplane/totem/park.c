@@ -222,6 +222,8 @@ static void take_packet(
 		cn_park_ack_asked(t, m->nodeid, m->stamp, now);
 		if ((m->flags & CN_PARK_HOLDER) != 0 && m->token_seq == t->ring->token_seq) {
 			holder_asks(t, m->nodeid, now);
+		} else if ((m->flags & CN_PARK_WANT) != 0 && cn_instance_is_hot(t)) {
+			cn_park_wanted_again(t, m->nodeid, now);
 		}
 	} else if (m->offer != NULL && p->state == CN_PARK_HERE && cn_instance_is_hot(t)) {
 		cn_offer_receive(t, m, now);

@@ -176,6 +176,18 @@ void cn_park_relay(
 	cn_park_packet_send(t, &m);
 }
 
+/* The hand-over's own timer allows for the new holder's first round, which is late in a large ring.
+ * A target that still asks for the token shows the loss sooner. */
+void cn_park_wanted_again(struct cn_totem *t, uint32_t node, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	if (p->handover_retry.at != 0 && p->handover.target == node &&
+		!CN_MUTANT(lost_handover_waits)) {
+		p->handover_retry.at = now;
+	}
+}
+
 /* The token must not be lost on a path that a rotating one would never take. */
 void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
 {

@@ -115,6 +115,9 @@ void cn_park_move_on(struct cn_totem *t, cn_ns now);
 /** Sends the last HANDOVER again, since nothing shows that it has arrived. @role owner of t */
 void cn_park_handover_retry(struct cn_totem *t, cn_ns now);
 
+/** A hot ring got a repeated request for the token from this member. @role owner of t */
+void cn_park_wanted_again(struct cn_totem *t, uint32_t node, cn_ns now);
+
 /** Passes a copy of a hand-over for node `to` on to the next member. @role owner of t */
 void cn_park_relay(
 	struct cn_totem *t, const struct cn_park_packet *handover, uint32_t to, cn_ns now);

@@ -196,7 +196,8 @@ static bool can_unpack(struct cn_totem *t, const struct cn_frame *f, const struc
 	if (CN_UNLIKELY(h->recovery)) {
 		return !t->conf.recovery || can_unpack_inner(t, f);
 	}
-	return cn_pack_wire_is_valid(f, CN_WIRE_MCAST_LEN, h->foreign);
+	return cn_pack_wire_is_valid(f, CN_WIRE_MCAST_LEN, h->foreign) &&
+	       !cn_packet_is_open_offer(f->data, f->len);
 }
 
 /** An ordered frame. CN_OK: stored. */

@@ -40,6 +40,7 @@
 	X(hot_timers_unmeasured, "a hot ring retransmits as late as any other") \
 	X(hot_token_waits, "a hot ring repeats the rotating token as late as any other") \
 	X(retry_without_backoff, "a PARK packet is repeated at the first timeout for ever") \
+	X(lost_handover_waits, "a hand-over is not repeated although its target still asks") \
 	X(request_once, "a member of a hot ring asks only once for a missing frame") \
 	X(offer_uninvited, "every member may offer the next frame") \
 	X(offer_any_number, "an offer is accepted although its number is taken") \

@@ -124,4 +124,10 @@ static inline bool cn_packet_has_trailer(const uint8_t *data, size_t len)
 		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK);
 }
 
+/** @return true if the MCAST at data[len] is an open offer, which is never sent bare. @role any */
+static inline bool cn_packet_is_open_offer(const uint8_t *data, size_t len)
+{
+	return len > CN_PACKET_KIND_AT && data[CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER;
+}
+
 #endif

@@ -64,6 +64,7 @@ MUTANTS = {
     "hot_lease_lapses": "H1",
     "hot_timers_unmeasured": "H3",
     "hot_token_waits": "H3",
+    "lost_handover_waits": "H3",
     "request_once": "H3",
     "retry_without_backoff": "H4",
     "offer_uninvited": "P8",

@@ -230,6 +230,25 @@ static void check_single_losses(cn_ns lease, uint32_t n_senders)
 	finish(&r, "one_loss");
 }
 
+/** H3 for the frame that answers an offer and brings the token, in a ring whose rounds are rare. */
+static void check_lost_handover(void)
+{
+	struct run r;
+	uint32_t from;
+
+	start(&r, 16, LEASE, true);
+	(void)play_arrivals(&r, 2, LOW_LOAD);
+	for (uint32_t i = 0; i < 4; i++) {
+		from = r.sim->trace.rec.n;
+		submit(&r, 1 + i % 2);
+		cn_scenario_wait(r.sim, HOP / 2);
+		lose(&r, 2 - i % 2, 1 + i % 2, HOP);
+		cn_scenario_wait(r.sim, LEASE);
+		expect_at_most(&r, "H3", "hops", hops_since(&r, from, true), 3.0 * HOT / HOP);
+	}
+	finish(&r, "lost_handover");
+}
+
 /** H3 for a token that rotates, because a node objects to parking, while all nodes send. */
 static void check_lost_tokens(void)
 {
@@ -442,6 +461,7 @@ static void check_all(void)
 	for (uint32_t n_senders = 1; n_senders <= 3; n_senders++) {
 		check_single_losses(LEASE, n_senders);
 	}
+	check_lost_handover();
 	check_lost_tokens();
 	check_lost_request();
 	check_stall();

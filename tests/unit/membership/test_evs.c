@@ -191,6 +191,9 @@ static void late_frame(uint32_t from, uint32_t seq)
 	memcpy(bytes + CN_WIRE_MCAST_LEN,
 		(uint8_t[]){0, 0, 0, 0, 0, 0, 1, 0, 9, 0, 1, 0, 1, 0, 'a', 7, 0, 0, 0}, 19);
 	assert_int_equal(cn_memb_world_inject(&w, 1, bytes, sizeof bytes - 1), CN_DROP_PACK);
+	bytes[CN_PACKET_KIND_AT] = CN_WIRE_OPEN_OFFER; /* only a recovery may bring one */
+	assert_int_equal(cn_memb_world_inject(&w, 1, bytes, sizeof bytes), CN_DROP_PACK);
+	bytes[CN_PACKET_KIND_AT] = 2;
 	assert_int_equal(cn_memb_world_inject(&w, 1, bytes, sizeof bytes), CN_OK);
 }
 

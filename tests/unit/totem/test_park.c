@@ -59,8 +59,8 @@ static void send_one(uint32_t id)
 	}
 }
 
-/** Three nodes, with the token parked at HOLDER. */
-static void open_parked(void)
+/** Three nodes, with the token parked at HOLDER. more: features beside those of parking. */
+static void open_announcing(uint64_t more)
 {
 	cluster_open(&fx.c, 3, &fx.conf);
 	fx.c.now = CN_SEC(1);
@@ -69,15 +69,20 @@ static void open_parked(void)
 		node(id)->ring->token_seq = FIRST - 1;
 		node(id)->ring->stable = node(id)->ring->sent_aru = FIRST;
 	}
-	cluster_sync_done(&fx.c,
-		&(struct cn_limits){.window_size = 50,
-			.max_messages = 17,
-			.features = CN_FEATURE_SAFE | CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER});
+	cluster_sync_done(&fx.c, &(struct cn_limits){.window_size = 50,
+					 .max_messages = 17,
+					 .features = CN_FEATURE_SAFE | CN_FEATURE_PARK |
+						     CN_FEATURE_FRAME_HANDOVER | more});
 	assert_int_equal(cluster_token(&fx.c, 1, tok(FIRST, FIRST, FIRST, 0)), CN_OK);
 	(void)pass(CN_MS(1));
 	send_one(HOLDER);
 	(void)pass(CN_MS(10));
 	assert_int_equal(stats(HOLDER)->token_holder, HOLDER);
+}
+
+static void open_parked(void)
+{
+	open_announcing(0);
 }
 
 /** What a member could truthfully say now. */
@@ -403,6 +408,75 @@ static void release__two_take_turns__few_frames_wait_and_none_when_idle(void **s
 	}
 }
 
+/** A hot ring in which node 1 is invited to offer. */
+static void open_hot(void)
+{
+	open_announcing(CN_FEATURE_HOT);
+	send_one(1);
+	send_one(HOLDER);
+}
+
+/** Node 1 sends, and HOLDER takes the token back. @return whether node 1's offer was accepted */
+static bool is_accepted(uint32_t len)
+{
+	uint64_t accepted = stats(HOLDER)->offers_accepted;
+	uint64_t n = node(3)->n_delivered + 1;
+
+	cluster_send(&fx.c, 1, CN_OUT_NORMAL, len, 0);
+	(void)pass(CN_MS(1));
+	assert_int_equal(node(3)->n_delivered, n);
+	node(HOLDER)->starved = false;
+	send_one(HOLDER);
+	send_one(HOLDER); /* or the two would be taken for a dialogue */
+	return stats(HOLDER)->offers_accepted != accepted;
+}
+
+static void offer__across_the_wrap_and_up_to_the_limit__accepted(void **state)
+{
+	(void)state;
+	open_hot();
+	while (node(1)->ring->high_seq - FIRST < 300) {
+		assert_true(is_accepted(64));
+		send_one(1);
+		send_one(1);
+		send_one(HOLDER);
+	}
+	assert_true(is_accepted(CN_OFFER_MAX));
+	assert_false(is_accepted(CN_OFFER_MAX + 1));
+	assert_ring_works();
+}
+
+static void offer__holder_has_no_frame_for_it__sent_with_the_token(void **state)
+{
+	(void)state;
+	open_hot();
+	node(HOLDER)->starved = true;
+	assert_false(is_accepted(64));
+	node(HOLDER)->conf.mcast_max = 600;
+	cn_totem_reconf(node(HOLDER)->t, &node(HOLDER)->conf);
+	assert_false(is_accepted(600));
+	assert_true(is_accepted(500));
+	assert_ring_works();
+}
+
+static void frame__open_offer_outside_a_recovery__dropped(void **state)
+{
+	const struct cn_ring *r;
+	uint8_t bytes[CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT + 1] = {0};
+
+	(void)state;
+	open_hot();
+	r = node(3)->ring;
+	(void)cn_wire_mcast_encode(
+		&(struct cn_mcast_hdr){
+			.nodeid = 1, .system_from = 1, .ring = r->id, .seq = r->high_seq + 1},
+		bytes, sizeof bytes);
+	(void)cn_pack_wire_encode(bytes + CN_WIRE_MCAST_LEN, 0, 0, &(uint16_t){1}, 1);
+	bytes[CN_PACKET_KIND_AT] = CN_WIRE_OPEN_OFFER;
+	assert_int_equal(cluster_inject(&fx.c, 3, bytes, sizeof bytes), CN_DROP_PACK);
+	assert_ring_works();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -422,6 +496,9 @@ int main(void)
 		TEST(trailer__in_a_chain_of_pieces__is_read),
 		TEST(trailer__truncated_or_for_no_member__gives_no_token),
 		TEST(trailer__no_room_in_the_frame__a_packet_hands_over),
+		TEST(offer__across_the_wrap_and_up_to_the_limit__accepted),
+		TEST(offer__holder_has_no_frame_for_it__sent_with_the_token),
+		TEST(frame__open_offer_outside_a_recovery__dropped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -96,6 +96,28 @@ static void decode__count_or_type_wrong__refused(void **state)
 	}
 }
 
+static void decode__offer__ends_the_packet_and_is_in_host_order(void **state)
+{
+	const uint8_t *const orders[] = {little, big};
+
+	(void)state;
+	for (size_t i = 0; i < CN_ARRAY_LEN(orders); i++) {
+		uint8_t bytes[LEN + 4 + 3 + 1] = {0};
+		size_t low = orders[i] == little ? 0 : 3;
+		struct cn_park_packet m;
+
+		memcpy(bytes, orders[i], LEN);
+		bytes[CN_WIRE_HOLD_CANCEL_LEN + low] |= CN_PARK_OFFER;
+		assert_int_equal(cn_park_wire_decode(bytes, LEN, &m), CN_DROP_SHORT);
+		assert_int_equal(cn_park_wire_decode(bytes, LEN + 4, &m), CN_DROP_FIELD);
+		bytes[LEN + low] = 3;
+		assert_int_equal(cn_park_wire_decode(bytes, LEN + 4 + 2, &m), CN_DROP_FIELD);
+		assert_int_equal(cn_park_wire_decode(bytes, LEN + 4 + 4, &m), CN_DROP_FIELD);
+		assert_int_equal(cn_park_wire_decode(bytes, LEN + 4 + 3, &m), CN_OK);
+		assert_ptr_equal(m.offer, orders[i] == native ? bytes + LEN + 4 : NULL);
+	}
+}
+
 static void stamp_time__any_stamp__never_later_than_it_was_taken(void **state)
 {
 	const cn_ns unit = 1u << CN_PARK_STAMP_SHIFT;
@@ -115,6 +137,7 @@ int main(void)
 		cmocka_unit_test(codec__either_byte_order__same_packet),
 		cmocka_unit_test(decode__cut_anywhere__short),
 		cmocka_unit_test(decode__count_or_type_wrong__refused),
+		cmocka_unit_test(decode__offer__ends_the_packet_and_is_in_host_order),
 		cmocka_unit_test(stamp_time__any_stamp__never_later_than_it_was_taken),
 	};
 

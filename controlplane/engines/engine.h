@@ -196,6 +196,7 @@ struct cn_engine_progress;
 struct cn_engine_replicas;
 struct cn_engine_batches;
 struct cn_engine_direct;
+struct cn_engine_hot_ring;
 struct cn_engine_short_headers;
 
 /** The table an engine exports. Const; lives as long as the module. */
@@ -242,6 +243,7 @@ struct cn_engine {
 	const struct cn_engine_replicas *replicas;           /**< likewise */
 	const struct cn_engine_batches *batches;             /**< likewise */
 	const struct cn_engine_direct *direct;               /**< likewise */
+	const struct cn_engine_hot_ring *hot_ring;           /**< likewise */
 };
 
 /** The one symbol of a module. */

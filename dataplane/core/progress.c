@@ -33,6 +33,11 @@ void cn_core_progress_schedule(struct cn_core *c)
 	c->progress_at = 0;
 }
 
+cn_ns cn_core_progress_hot_timeout(const struct cn_core *c)
+{
+	return cn_totem_hot_timeout(c->totem);
+}
+
 void cn_core_progress_receive(struct cn_core *c, const struct cn_frame *f)
 {
 	const struct cn_core_progress *module = &c->conf.progress;

@@ -32,6 +32,9 @@ void cn_core_progress_send(
 /** Lets the module run in this step, or the next. @role data */
 void cn_core_progress_schedule(struct cn_core *c);
 
+/** @return cn_totem_hot_timeout() of the running ring. @role data */
+cn_ns cn_core_progress_hot_timeout(const struct cn_core *c);
+
 /** Hands a received packet to the module, and counts it. The frame stays the caller's. @role data
  */
 void cn_core_progress_receive(struct cn_core *c, const struct cn_frame *f);

@@ -381,4 +381,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.replicas = &replicas,
 	.batches = &cn_cpg_batch_ops,
 	.direct = &cn_cpg_direct_ops,
+	.hot_ring = &cn_cpg_hot_ring_ops,
 };

@@ -26,7 +26,8 @@ static void tell_config(struct cn_cpg *e, struct cn_cpg_client *c)
 	if (ev != NULL) {
 		*ev = (struct cn_event_native_config){.regular = !e->syncing,
 			.progress = e->progress.active,
-			.direct_max = c->number != 0 ? e->direct.longest : 0};
+			.direct_max = c->number != 0 ? e->direct.longest : 0,
+			.hot = cn_cpg_progress_hot_timeout(&e->progress) != 0};
 		api->event_commit(c->client);
 	}
 }

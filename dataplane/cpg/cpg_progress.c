@@ -3,6 +3,7 @@
 #include "dataplane/cpg/cpg_progress.h"
 
 #include "dataplane/cpg/cpg.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -15,7 +16,7 @@ void cn_cpg_progress_init(struct cn_cpg_progress *p)
 
 void cn_cpg_progress_open(struct cn_cpg_progress_client *pc)
 {
-	*pc = (struct cn_cpg_progress_client){.repeat_at = CN_NEVER};
+	*pc = (struct cn_cpg_progress_client){.repeat_at = CN_NEVER, .early_at = CN_NEVER};
 	cn_list_init(&pc->in_due);
 	cn_list_init(&pc->in_timers);
 }
@@ -194,6 +195,33 @@ static const struct cn_cpg_proc *send_record(
 	return p;
 }
 
+/** Plans the next early repetition, unless the interval is 0 or an ordinary one is about as soon.
+ */
+static void plan_early(struct cn_cpg *e, struct cn_cpg_client *c, cn_ns interval, cn_ns now)
+{
+	const bool is_early = interval != 0 && interval < CN_CPG_PROGRESS_REPEAT_MIN / 2 &&
+			      !CN_MUTANT(progress_hot_repeats_late);
+
+	c->progress.early_interval = interval;
+	c->progress.early_at = is_early ? now + interval : CN_NEVER;
+	set_timer(e, c, c->progress.early_at);
+}
+
+static void repeat_early(struct cn_cpg *e, struct cn_cpg_client *c, cn_ns now)
+{
+	const struct cn_cpg_proc *p = e->progress.active ? proc_of(e, c) : NULL;
+
+	if (p == NULL || p->progress.serial == 0) {
+		c->progress.early_at = CN_NEVER;
+		return;
+	}
+	transmit(e, p, p->group->n_in_a_row < CN_CPG_PROGRESS_SOLE);
+	if (!CN_MUTANT(progress_early_unslowed)) {
+		c->progress.early_interval *= 2;
+	}
+	plan_early(e, c, c->progress.early_interval, now);
+}
+
 static void run_timers(struct cn_cpg *e, cn_ns now)
 {
 	e->progress.timer_at = CN_NEVER;
@@ -201,11 +229,14 @@ static void run_timers(struct cn_cpg *e, cn_ns now)
 		if (now >= c->progress.repeat_at) {
 			(void)send_record(e, c, 2 * c->progress.interval, now); /* not new */
 		}
+		if (now >= c->progress.early_at) {
+			repeat_early(e, c, now);
+		}
 		if (c->progress.missed && may_take_event(e, c)) {
 			cn_cpg_progress_tell_all(e, c);
 		}
 		set_timer(e, c, c->progress.missed ? now + CN_CPG_PROGRESS_REPEAT_MIN : CN_NEVER);
-		set_timer(e, c, c->progress.repeat_at);
+		set_timer(e, c, cn_ns_min(c->progress.repeat_at, c->progress.early_at));
 	}
 }
 
@@ -220,6 +251,7 @@ static cn_ns run(void *env, cn_ns now)
 
 		cn_list_del(&c->progress.in_due);
 		if (p != NULL) {
+			plan_early(e, c, cn_cpg_progress_hot_timeout(&e->progress), now);
 			tell_locals(e, p);
 		}
 	}
@@ -280,3 +312,12 @@ static void attach(void *env, const struct cn_progress_link *link)
 
 const struct cn_engine_progress cn_cpg_progress_ops = {
 	.attach = attach, .start = start, .packet = take_packet, .run = run};
+
+static void attach_timeout(void *env, cn_ns (*timeout)(void *env))
+{
+	struct cn_cpg *e = env;
+
+	e->progress.hot_timeout = timeout;
+}
+
+const struct cn_engine_hot_ring cn_cpg_hot_ring_ops = {.attach = attach_timeout};

@@ -9,6 +9,11 @@
  * once to that node alone, and to the others with the first repetition, which they do not postpone.
  * Among three replicas that saves four of six packets, and as many wake-ups, for each write.
  *
+ * In a hot ring a lost record must not cost a write milliseconds. There a new record also has
+ * *early* repetitions, for the nodes that it went to. The first comes after the ring's retransmit
+ * timeout, and the intervals double until the ordinary repetitions take over. Each new record
+ * postpones them, so a steady flow of records causes none.
+ *
  * Records belong to one ring. They flow from its last barrier to the transitional configuration,
  * and the library publishes its record again in the next. Everything here is role data.
  */
@@ -36,16 +41,19 @@ struct cn_cpg_progress_client {
 	struct cn_list in_timers; /**< in the engine's `timers` once it has published or missed */
 	cn_ns repeat_at;          /**< CN_NEVER: it has no record */
 	cn_ns interval;           /**< between the last two transmissions of its record */
-	bool wanted;              /**< it has asked for the other members' records */
-	bool missed;              /**< one was withheld, because it had not read the earlier ones */
-	uint32_t n_batch;         /**< progress events since `batch_from` */
-	uint64_t batch_from;      /**< in its stream of events: the end of the previous batch */
+	cn_ns early_at;           /**< CN_NEVER: no early repetition is due */
+	cn_ns early_interval;
+	bool wanted;         /**< it has asked for the other members' records */
+	bool missed;         /**< one was withheld, because it had not read the earlier ones */
+	uint32_t n_batch;    /**< progress events since `batch_from` */
+	uint64_t batch_from; /**< in its stream of events: the end of the previous batch */
 };
 
 /** The engine's part. */
 struct cn_cpg_progress {
 	struct cn_progress_link link;
-	bool active; /**< records flow in this ring */
+	cn_ns (*hot_timeout)(void *env); /**< NULL: the daemon knows no hot rings */
+	bool active;                     /**< records flow in this ring */
 	struct cn_list due;
 	struct cn_list timers;
 	cn_ns timer_at; /**< none of `timers` needs attention before this time */
@@ -53,6 +61,15 @@ struct cn_cpg_progress {
 
 /** Member `progress` of the engine's table. */
 extern const struct cn_engine_progress cn_cpg_progress_ops;
+
+/** Member `hot_ring` of that table. */
+extern const struct cn_engine_hot_ring cn_cpg_hot_ring_ops;
+
+/** @return the retransmit timeout while records flow in a hot ring, otherwise 0. @role data */
+static inline cn_ns cn_cpg_progress_hot_timeout(const struct cn_cpg_progress *p)
+{
+	return p->active && p->hot_timeout != NULL ? p->hot_timeout(p->link.env) : 0;
+}
 
 /** Prepares the engine's part. @role control, at start */
 void cn_cpg_progress_init(struct cn_cpg_progress *p);

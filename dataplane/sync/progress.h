@@ -31,6 +31,22 @@ struct cn_engine_progress {
 	cn_ns (*run)(void *e, cn_ns now);
 };
 
+/** Member `hot_ring` of the cpg engine's table. */
+struct cn_engine_hot_ring {
+	/**
+	 * @param timeout gives the retransmit timeout of a hot ring, and 0 in any other. The data
+	 *   plane calls it with the `env` of the progress link
+	 * @role control, at start
+	 */
+	void (*attach)(void *e, cn_ns (*timeout)(void *env));
+};
+
+/** @return the engine's `hot_ring`; NULL also if its table ends before that. @role any */
+static inline const struct cn_engine_hot_ring *cn_engine_hot_ring(const struct cn_engine *e)
+{
+	return e->size > offsetof(struct cn_engine, hot_ring) ? e->hot_ring : NULL;
+}
+
 /** @return the engine's `progress`; NULL also if its table ends before that. @role any */
 static inline const struct cn_engine_progress *cn_engine_progress(const struct cn_engine *e)
 {

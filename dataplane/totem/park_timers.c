@@ -36,6 +36,11 @@ cn_ns cn_park_timeout(const struct cn_totem *t)
 									  : ordinary_timeout(t);
 }
 
+cn_ns cn_totem_hot_timeout(const struct cn_totem *t)
+{
+	return t->ring != NULL && cn_instance_is_hot(t) ? measured_timeout(t) : 0;
+}
+
 /*
  * A member that has stalled once answers very late, and would spoil the estimate for many rounds.
  * So a sample counts for at most two timeouts. A path that has really become slower still raises

@@ -228,6 +228,9 @@ void cn_totem_limit_hold(struct cn_totem *t, cn_ns time);
  * know. It is false at first. @role owner of t */
 void cn_totem_relay(struct cn_totem *t, bool relays);
 
+/** @return the retransmit timeout of a hot ring; 0: no such ring runs. @role owner of t */
+cn_ns cn_totem_hot_timeout(const struct cn_totem *t);
+
 /** Lends an assembly buffer that is idle. @return see cn_pack_rx_lend(). @role owner of t */
 uint8_t *cn_totem_slot_lend(struct cn_totem *t);
 /** Takes it back. @role owner of t */

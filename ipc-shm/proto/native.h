@@ -139,6 +139,7 @@ struct cn_event_native_config {
 	uint32_t regular;    /**< 0: transitional, or not yet synchronised; 1 */
 	uint32_t progress;   /**< 1: all nodes take progress records outside the order; 0 */
 	uint32_t direct_max; /**< longest direct datagram, or 0 [bytes]; release 0.3.0 omits it */
+	uint32_t hot;        /**< 1: every node polls; 0. Releases up to 0.6.0 omit it */
 };
 
 /** In front of a progress record. */

@@ -115,6 +115,13 @@
 	X(durable_any_digest_wins, "a digest needs no majority") \
 	X(durable_restart_acquits, "a replica that differs loses its verdict by a restart") \
 	X(direct_tail_unprobed, "a lost last datagram is not looked for") \
+	X(direct_hot_probes_late, "a hot ring looks for a lost tail as late as any other") \
+	X(direct_trips_ignored, "a hot ring's probes do not wait for the round trip") \
+	X(direct_probes_unslowed, "a silent replica is probed at the first pace for ever") \
+	X(direct_copies_unslowed, "a hot ring repeats dropped data in every round trip") \
+	X(direct_hot_record_late, "a hot ring replaces a lost record as late as any other") \
+	X(progress_hot_repeats_late, "a hot ring repeats a record as late as any other") \
+	X(progress_early_unslowed, "the early repetitions of a record keep their pace") \
 	X(direct_loss_ignored, "loss does not shrink a stream's window") \
 	X(direct_fills_queues, "a stream's window ignores the rate of its link") \
 	X(direct_drops_uncommitted, "the sequencer overwrites what is not committed") \

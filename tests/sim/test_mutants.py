@@ -35,7 +35,7 @@ SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_s
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
           "C": "sim_mirror", "W": "load/sim_load"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
-BED = "tests/unit/durable"
+BEDS = ("tests/unit/durable", "tests/unit/cpg")
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -330,6 +330,13 @@ MUTANTS = {
     "retention_stale_positions": "a_received_snapshot_outdates_positions",
     "durable_keeps_received": "D16",
     "direct_tail_unprobed": "a_lost_tail_is_retransmitted",
+    "direct_hot_probes_late": "a_hot_ring_repairs_a_tail_in_round_trips",
+    "direct_trips_ignored": "a_hot_ring_waits_for_a_slow_path",
+    "direct_probes_unslowed": "a_hot_ring_spares_a_stalled_replica",
+    "direct_copies_unslowed": "a_hot_ring_spares_a_queue_that_drops_data",
+    "direct_hot_record_late": "a_hot_ring_repairs_a_lost_record_in_round_trips",
+    "progress_hot_repeats_late": "publish__hot_ring__repeated_early_with_backoff",
+    "progress_early_unslowed": "publish__hot_ring__repeated_early_with_backoff",
     "direct_loss_ignored": "a_short_queue_drops_little",
     "direct_fills_queues": "a_full_link_queues_little",
     "direct_drops_uncommitted": "the_sequencer_keeps_what_is_not_committed",
@@ -533,11 +540,12 @@ def build(path):
 @functools.cache
 def program_of(play):
     """The unit test, below a build, whose source has this directed play."""
-    for name in sorted(os.listdir(os.path.join(ROOT, BED))):
-        with open(os.path.join(ROOT, BED, name), encoding="utf-8") as f:
-            if f"void {play}(void **state)" in f.read():
-                return f"{BED}/{name.removesuffix('.c')}"
-    raise SystemExit(f"no file of {BED} has the play {play}")
+    for bed in BEDS:
+        for name in sorted(os.listdir(os.path.join(ROOT, bed))):
+            with open(os.path.join(ROOT, bed, name), encoding="utf-8") as f:
+                if f"void {play}(void **state)" in f.read():
+                    return f"{bed}/{name.removesuffix('.c')}"
+    raise SystemExit(f"no file of {' or '.join(BEDS)} has the play {play}")
 
 
 def programs(path, predicate):

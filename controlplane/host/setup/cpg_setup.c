@@ -31,6 +31,11 @@ static void schedule(void *env)
 	cn_core_progress_schedule(*(struct cn_core **)env);
 }
 
+static cn_ns hot_timeout(void *env)
+{
+	return cn_core_progress_hot_timeout(*(struct cn_core **)env);
+}
+
 struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, struct cn_core **core)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
@@ -41,6 +46,9 @@ struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, st
 	}
 	ops->attach(cpg->e,
 		&(struct cn_progress_link){.env = core, .send = send_packet, .schedule = schedule});
+	if (cn_engine_hot_ring(cpg->engine) != NULL) {
+		cpg->engine->hot_ring->attach(cpg->e, hot_timeout);
+	}
 	return (struct cn_core_progress){.env = cpg->e, .packet = ops->packet, .run = ops->run};
 }
 

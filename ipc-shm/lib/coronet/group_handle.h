@@ -129,6 +129,7 @@ struct cn_group {
 	enum cn_group_config config;
 	struct cn_group_progress progress;
 	uint32_t direct_max; /**< see cn_group_direct_max() */
+	bool hot;            /**< see cn_group_is_hot() */
 	struct {
 		uint64_t summary;
 		cn_ns due_at;

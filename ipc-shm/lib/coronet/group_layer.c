@@ -55,6 +55,11 @@ size_t cn_group_direct_max(const struct cn_group *g)
 	return g->direct_max;
 }
 
+bool cn_group_is_hot(const struct cn_group *g)
+{
+	return g->hot;
+}
+
 static bool queue_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
 	const struct cn_group_datagram *d)
 {
@@ -204,6 +209,7 @@ static void detach(struct cn_group *g)
 	g->cursor = 0;
 	g->ring = 0;
 	g->direct_max = 0;
+	g->hot = false;
 	g->config = CN_GROUP_NO_CONFIG;
 	g->progress = (struct cn_group_progress){0};
 	cn_group_view_fini(&g->view);

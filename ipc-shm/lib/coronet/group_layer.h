@@ -92,6 +92,9 @@ void cn_group_publish(struct cn_group *g, const void *record, size_t len);
  */
 size_t cn_group_direct_max(const struct cn_group *g);
 
+/** @return true if the configuration is regular, and its ring is hot. @role owner of g */
+bool cn_group_is_hot(const struct cn_group *g);
+
 /** A datagram in two parts; either may be empty. */
 struct cn_group_datagram {
 	const void *head;

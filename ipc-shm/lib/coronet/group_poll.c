@@ -211,6 +211,7 @@ static enum step take_config(
 	memcpy(&c, rec->data, CN_MIN((size_t)rec->len, sizeof c));
 	g->direct_max =
 		(g->options & CN_GROUP_DIRECT) != 0 && g->link.direct.cap != 0 ? c.direct_max : 0;
+	g->hot = c.hot != 0;
 	g->config = c.regular != 0 ? CN_GROUP_REGULAR : CN_GROUP_TRANSITIONAL;
 	g->progress.bypasses_order = c.progress != 0;
 	g->progress.due = g->progress.len != 0;

@@ -72,6 +72,11 @@ static size_t host_datagram_max(void *env)
 	return cn_group_direct_max(((const struct replica *)env)->base.group);
 }
 
+static bool host_is_hot(void *env)
+{
+	return cn_group_is_hot(((const struct replica *)env)->base.group);
+}
+
 static bool host_send_datagram(void *env, const struct cn_durable_packet *p)
 {
 	const struct replica *r = env;
@@ -424,6 +429,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.env = r,
 		.send = host_send,
 		.datagram_max = host_datagram_max,
+		.is_hot = host_is_hot,
 		.send_datagram = host_send_datagram,
 		.stalled = host_stalled,
 		.flush = host_flush,

@@ -93,7 +93,9 @@ static void publish(struct cn_durable *d)
 	/* Every replica waits for the epoch's first entry. */
 	if (h->broadcast != r.serial &&
 		(d->election.mode == CN_MODE_ORDERED || before.epoch != r.epoch ||
-			before.logged <= h->base.index || cn_durable_reached(d, h->broadcast_at))) {
+			before.logged <= h->base.index || cn_durable_reached(d, h->broadcast_at) ||
+			(h->hastened_at != 0 && cn_durable_reached(d, h->hastened_at)))) {
+		h->hastened_at = 0;
 		h->broadcast = r.serial;
 		h->broadcast_at = d->now + d->host.limits.record_delay;
 		d->host.publish(d->host.env, &r, sizeof r);

@@ -30,6 +30,7 @@ struct cn_durable_limits {
 	size_t sequenced;   /**< the sequencer's stream; at least twice that */
 	cn_ns ack_delay;    /**< for which an ACK waits for the next progress record */
 	cn_ns record_delay; /**< in a direct epoch, for peers that do not wait for the record */
+	cn_ns hot_floor;    /**< the shortest time in which a hot ring takes a datagram for lost */
 };
 
 #define CN_DURABLE_LIMITS                               \
@@ -42,7 +43,8 @@ struct cn_durable_limits {
 		.stream = 1u << 20,                     \
 		.sequenced = 16u << 20,                 \
 		.ack_delay = CN_MS(1),                  \
-		.record_delay = CN_MS(2)})
+		.record_delay = CN_MS(2),               \
+		.hot_floor = CN_US(100)})
 
 /** Head and body, as one datagram for each of to[n_to]. */
 struct cn_durable_packet {
@@ -63,6 +65,8 @@ struct cn_durable_host {
 	/** The longest datagram of the regular configuration that begins [bytes]; 0: it has none.
 	 */
 	size_t (*datagram_max)(void *env);
+	/** Optional. Whether all nodes of that configuration poll. Their clients may sleep. */
+	bool (*is_hot)(void *env);
 	/** Queues a datagram, which may be lost, repeated or overtaken; false: no room now. */
 	bool (*send_datagram)(void *env, const struct cn_durable_packet *packet);
 	/** Optional. Queues a hint that retransmits do not reach this node. */

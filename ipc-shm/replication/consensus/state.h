@@ -101,6 +101,7 @@ struct cn_durable_history {
 	struct cn_durable_record published;
 	uint64_t broadcast; /**< the serial of the last record that went to all peers */
 	cn_ns broadcast_at; /**< of the next, at the earliest */
+	cn_ns hastened_at;  /**< not 0: or then, if that is sooner; see direct/connection.c */
 };
 
 /** log.c: the directory. */

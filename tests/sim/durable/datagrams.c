@@ -40,6 +40,13 @@ size_t datagrams_max(void *env)
 	return ((const struct slot *)env)->datagram_max;
 }
 
+/** One ring in five is hot. The length of its datagrams is random, and the same at all its nodes.
+ */
+bool datagrams_are_hot(void *env)
+{
+	return datagrams_max(env) % 5 == 1;
+}
+
 static void arrive(uint32_t to_idx, const uint8_t *data, uint32_t len)
 {
 	struct slot *to = &run.slots[to_idx];

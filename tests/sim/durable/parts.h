@@ -38,6 +38,7 @@ void link_push_report(struct slot *s, struct coronet_member sender, const void *
 /** The longest datagram of this replica in its node's ring, or 0. */
 size_t datagrams_of_ring(const struct slot *s);
 size_t datagrams_max(void *env);
+bool datagrams_are_hot(void *env);
 bool datagrams_send(void *env, const struct cn_durable_packet *p);
 void datagrams_flush(void *env);
 /** Stalls the ring, fails a minority, and has the others write. */

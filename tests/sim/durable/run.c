@@ -73,6 +73,7 @@ static void process_start(struct slot *s)
 		.env = s,
 		.send = link_send,
 		.datagram_max = datagrams_max,
+		.is_hot = datagrams_are_hot,
 		.send_datagram = datagrams_send,
 		.flush = datagrams_flush,
 		.publish = link_publish,
@@ -328,6 +329,7 @@ static void draw_replicas(const struct cn_sim_options *o)
 		.first_timeout = 2 * o->token,
 		.ack_delay = o->token / 16 >> below(4)};
 	run.limits.record_delay = 2 * run.limits.ack_delay;
+	run.limits.hot_floor = run.limits.ack_delay / 10;
 	run.limits.stream = 2 * run.limits.window;
 	run.limits.sequenced = run.limits.stream << (1 + below(2));
 	run.old_ppm = chance(CN_PPM / 4) ? (uint32_t)below(CN_PPM / 2) : 0;

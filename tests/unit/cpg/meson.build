@@ -13,7 +13,7 @@ test('cpg_compact', executable('test_cpg_compact', 'test_cpg_compact.c',
 test('cpg_native', executable('test_cpg_native', 'test_cpg_native.c',
   dependencies: [dep_unit, dep_bed]), suite: 'unit')
 test('cpg_progress', executable('test_cpg_progress', 'test_cpg_progress.c',
-  dependencies: [dep_unit, dep_bed]), suite: 'unit')
+  '../../sim/mutants.c', dependencies: [dep_unit, dep_bed]), suite: 'unit')
 test('cpg_direct', executable('test_cpg_direct', 'test_cpg_direct.c',
   dependencies: [dep_unit, dep_bed]), suite: 'unit')
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',

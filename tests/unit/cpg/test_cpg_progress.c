@@ -2,8 +2,10 @@
 /*
  * Progress records and the boundaries of configurations, between the cpg engines of three nodes.
  * The test is the network: it loses, delays and repeats their packets.
+ * tests/sim/test_mutants.py runs one case with one rule taken out: test_cpg_progress [MUTANT CASE]
  */
 #include "dataplane/cpg/cpg.h"
+#include "tests/sim/mutants.h"
 #include "tests/unit/cpg/bed.h"
 
 #include <string.h>
@@ -293,13 +295,53 @@ static void publish__one_node_alone_sends__the_others_get_it_with_the_repetition
 	assert_int_equal(publish("d").n_to, 2);
 }
 
-int main(void)
+static cn_ns hot_timeout(void *env)
+{
+	(void)env;
+	return CN_US(100);
+}
+
+static void publish__hot_ring__repeated_early_with_backoff(void **state)
+{
+	static const cn_ns times_us[] = {100, 300, 700, 1500, 2000, 6000};
+
+	(void)state;
+	w.node[0].engine->hot_ring->attach(w.node[0].e, hot_timeout);
+	(void)publish("a");
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(times_us); i++) {
+		assert_int_equal(run(0, CN_US(times_us[i]) - 1), CN_US(times_us[i]));
+		(void)run(0, CN_US(times_us[i]));
+		assert_int_equal(w.n_sent, i + 2);
+	}
+}
+
+static void publish__hot_ring_and_one_sender__early_only_for_it_and_after_a_pause(void **state)
+{
+	(void)state;
+	w.node[0].engine->hot_ring->attach(w.node[0].e, hot_timeout);
+	join(2);
+	note_messages(3, CN_CPG_PROGRESS_SOLE);
+	for (cn_ns now = 0; now < CN_US(900); now += CN_US(90)) {
+		assert_int_equal(
+			bed_request(w.member[0], CN_REQ_NATIVE_PROGRESS, 0, "a", 1), CN_TAKE_DONE);
+		(void)run(0, now);
+		(void)run(0, now + CN_US(89));
+	}
+	assert_int_equal(w.n_sent, 10);
+	(void)run(0, CN_US(910));
+	assert_int_equal(w.n_sent, 11);
+	assert_int_equal(w.sent.n_to, 1);
+}
+
+int main(int argc, char **argv)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 	const struct CMUnitTest tests[] = {
 		TEST(publish__at_once__one_packet_for_the_groups_other_node),
 		TEST(publish__nothing_new__repeated_ever_more_seldom),
 		TEST(publish__one_node_alone_sends__the_others_get_it_with_the_repetition),
+		TEST(publish__hot_ring__repeated_early_with_backoff),
+		TEST(publish__hot_ring_and_one_sender__early_only_for_it_and_after_a_pause),
 		TEST(publish__empty_or_too_long__client_is_cut_off),
 		TEST(packet__overtaken_repeated_or_truncated__dropped),
 		TEST(packet__of_the_same_process_before_it_joined_again__dropped),
@@ -309,5 +351,11 @@ int main(void)
 		TEST(events__member_does_not_read__bounded_and_then_the_latest),
 	};
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,6 +154,12 @@ static size_t host_datagram_max(void *env)
 	return ((struct cn_bed_replica *)env)->is_old ? 0 : cn_bed_datagram_max;
 }
 
+static bool host_is_hot(void *env)
+{
+	(void)env;
+	return bed.is_hot;
+}
+
 static void host_flush(void *env)
 {
 	(void)env;
@@ -340,6 +346,7 @@ void cn_bed_start(struct cn_bed_replica *r)
 		.env = r,
 		.send = host_send,
 		.datagram_max = host_datagram_max,
+		.is_hot = host_is_hot,
 		.send_datagram = cn_bed_send_datagram,
 		.flush = host_flush,
 		.is_member = host_is_member,

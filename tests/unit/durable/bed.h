@@ -81,6 +81,7 @@ struct cn_durable_bed {
 	cn_ns now;
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */
+	bool is_hot;       /**< the ring, from the next start */
 	bool has_no_reports;
 	bool reports_late; /**< a joiner proposes before it has heard the others */
 	struct cn_bed_message *first, *last, *held;

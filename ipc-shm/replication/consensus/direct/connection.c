@@ -12,11 +12,13 @@
 void cn_direct_configure(struct cn_durable *d)
 {
 	const size_t max = d->host.datagram_max(d->host.env) & ~(size_t)7;
+	const bool hot = d->host.is_hot != NULL && d->host.is_hot(d->host.env);
 
 	d->direct.limits = (struct cn_stream_limits){.buffer = d->host.limits.stream,
 		.segment = max >= CN_DURABLE_DATAGRAM_MIN ? max - CN_DATAGRAM_DATA_HEAD : 0,
 		.ack_delay = d->host.limits.ack_delay,
-		.probe_max = CN_TIME_PROBE_MAX(d)};
+		.probe_max = CN_TIME_PROBE_MAX(d),
+		.hot_floor = hot ? d->host.limits.hot_floor : 0};
 }
 
 void cn_direct_connect(struct cn_durable *d, struct cn_durable_peer *p)
@@ -156,6 +158,19 @@ void cn_durable_datagram(
 
 /* Sending. */
 
+/*
+ * Nothing acknowledges an ACK. If the one with an awaited record is lost and no other follows, the
+ * write waits for that record's broadcast. In a hot ring the broadcast therefore leaves once no
+ * peer has been answered for hot_floor. A steady flow of writes postpones it, and so costs nothing
+ * more.
+ */
+static void hasten_broadcast(struct cn_durable *d)
+{
+	if (d->direct.limits.hot_floor != 0 && !CN_MUTANT(direct_hot_record_late)) {
+		d->history.hastened_at = d->now + d->direct.limits.hot_floor;
+	}
+}
+
 void cn_direct_announce(struct cn_durable *d, const struct cn_durable_record *before)
 {
 	const struct cn_durable_record *now = &d->history.published;
@@ -169,6 +184,7 @@ void cn_direct_announce(struct cn_durable *d, const struct cn_durable_record *be
 			const bool orders = p->incarnation == d->election.sequencer;
 
 			c->in[orders ? CN_STREAM_SEQUENCED : CN_STREAM_UNICAST].ack_at = 0;
+			hasten_broadcast(d);
 		}
 	}
 	cn_direct_transmit(d);

@@ -16,7 +16,7 @@
 #define WINDOW_QUEUED    24u
 /** The interval between probes doubles after so many, since loss is likelier than a dead peer. */
 #define PROBES_PER_DOUBLING 4u
-#define DOUBLINGS_MAX       8u
+#define DOUBLINGS_MAX       16u
 
 void cn_stream_put(const struct cn_stream_buffer *b, uint64_t offset, const void *data, size_t len)
 {
@@ -137,11 +137,39 @@ struct cn_stream_segment cn_stream_next(const struct cn_stream_sender *s,
 	return next;
 }
 
+/*
+ * A sender normally waits for a delayed ACK before it probes. In a hot ring it waits for two round
+ * trips only, so that a lost tail costs no milliseconds. These are the round trips between the two
+ * programs, and so they include the time that a sleeping one needs to wake up. An early probe costs
+ * two short datagrams and no copy, since only the holes that an ACK names are retransmitted.
+ *
+ * A full queue may pass probes and drop data. Each copy of the same byte therefore doubles the hot
+ * timeout, up to the normal one. Otherwise the sender would repeat its window in every round trip.
+ */
+static cn_ns first_timeout(const struct cn_stream_sender *s, const struct cn_stream_limits *limits)
+{
+	const cn_ns normal = 2 * (s->rtt + limits->ack_delay);
+	const uint32_t doublings =
+		CN_MUTANT(direct_copies_unslowed) ? 0 : CN_MIN(s->stall.n_copies, DOUBLINGS_MAX);
+	cn_ns hot = limits->hot_floor;
+
+	if (limits->hot_floor == 0 || s->rtt == 0 || CN_MUTANT(direct_hot_probes_late)) {
+		return normal;
+	}
+	if (!CN_MUTANT(direct_trips_ignored)) {
+		hot = CN_MAX(hot, 2 * s->rtt);
+	}
+	return cn_ns_min(hot << doublings, normal);
+}
+
 static cn_ns probe_timeout(const struct cn_stream_sender *s, const struct cn_stream_limits *limits)
 {
-	const uint32_t doublings = CN_MIN(s->n_probes / PROBES_PER_DOUBLING, DOUBLINGS_MAX);
+	const uint32_t doublings =
+		CN_MUTANT(direct_probes_unslowed)
+			? 0
+			: CN_MIN(s->n_probes / PROBES_PER_DOUBLING, DOUBLINGS_MAX);
 
-	return cn_ns_min(2 * (s->rtt + limits->ack_delay) << doublings, limits->probe_max);
+	return cn_ns_min(first_timeout(s, limits) << doublings, limits->probe_max);
 }
 
 void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *limits,
@@ -154,6 +182,7 @@ void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *l
 	} else if (segment->kind == CN_SEGMENT_RETRANSMIT) {
 		fill(&s->holes, segment->range);
 		s->stall.n_retransmits += segment->range.from == s->received;
+		s->stall.n_copies += segment->range.from == s->received;
 		s->retransmitted_at = timestamp;
 		s->n_retransmitted += segment->range.to - segment->range.from;
 	} else {

@@ -23,6 +23,7 @@ struct cn_stream_limits {
 	size_t segment;  /**< the data of one datagram [bytes] */
 	cn_ns ack_delay; /**< also half of the queueing delay that a sender aims at */
 	cn_ns probe_max; /**< between two probes */
+	cn_ns hot_floor; /**< the shortest probe timeout of a hot ring; 0: the ring is not hot */
 };
 
 /** The bytes of a stream, each at its offset modulo `cap`. */
@@ -69,6 +70,7 @@ struct cn_stream_congestion {
  */
 struct cn_stream_stall {
 	uint32_t n_retransmits; /**< of the first missing byte */
+	uint32_t n_copies;      /**< the same, but the owner does not clear it */
 	bool retried;           /**< by a probe or a retransmit; the owner may clear it */
 	/* The owner counts the signs of life that the receiver gives by other ways. */
 	uint32_t n_reports;

@@ -22,6 +22,7 @@ import shared_keys
 import surface
 
 import disks
+import hot_ring
 import many_nodes
 import netns
 import vsrun
@@ -274,6 +275,8 @@ def main():
         *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
+        (f"{release.NEWEST}: a hot ring",
+         lambda a: hot_ring.stranger(a, release.beside(a, release.NEWEST).old.kind())),
         (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
         *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),

@@ -16,6 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
 import harness  # noqa: E402,F401
+import hot_ring  # noqa: E402
 import mixed_merge as merge  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
@@ -110,6 +111,7 @@ def main():
                 named.append((f"{transport}, {name} ({letters}), node {first} first",
                               part(transport, letters, first)))
                 turn += 1
+    named.append(("corosync joins a hot ring", lambda a: hot_ring.stranger(a, netns.Corosync())))
     if has_dpdk(args.build):
         named.append(("udpu, two corosync, one coronetd over DPDK", bypass))
         named.append(("udpu, IPv6, two corosync, one coronetd over DPDK", fragments))

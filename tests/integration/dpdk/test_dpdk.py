@@ -143,14 +143,14 @@ def two_ports(mode, plain=(), transport="udpu"):
     return part
 
 
-def one_way(args):
+def one_way(args, idle="block"):
     """What a node sends on link 0 is lost, but it hears the others there, as they ask for it, too.
     It leaves that link all the same."""
     bypass = netns.CoronetDpdk.of_build(args.build)
     bypass.links = 2
     # Long enough for a busy machine to ask in time.
     bypass.dpdk.update(memory=96, link_switch=200)
-    with vsrun.Run(args.build, 3, {"idle": "block", "link_mode": "passive"}, quick=False,
+    with vsrun.Run(args.build, 3, {"idle": idle, "link_mode": "passive"}, quick=False,
                    seed=args.seed, kind=bypass) as run:
         def comes(link, state):
             vsrun.wait_for(lambda: f", {state}," in ports(run, 2)[link], 60,
@@ -310,6 +310,7 @@ def main():
         ("two ports, active, multicast", two_ports("active", transport="udp")),
         ("two ports beside a kernel node", two_ports("passive", plain=[1])),
         ("two ports, one broken in one direction", one_way),
+        ("two ports of a hot ring, one-way", lambda a: one_way(a, "yield")),
         ("two ports, at rest", idle_links),
         ("two ports, at rest, parked", lambda a: idle_links(a, lease=5)),
         ("behind a switch that snoops", snooping),

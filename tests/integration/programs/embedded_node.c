@@ -3,13 +3,14 @@
  * An application with an embedded node, which takes the place of coronetd in test_embedded.py and
  * has its command line; -W names a watcher. It is a member of the groups "left" and "right", sleeps
  * in epoll without a timeout, prints its views and log lines, and answers each message of another
- * member by a copy.
+ * member by a copy. With -P it polls instead of sleeping.
  *
  * SIGUSR1 stops polling and resumes it, SIGUSR2 closes the node and opens it again, SIGTERM closes
  * it. Exit status 0: closed; 3: the node has stopped by itself; 1: anything else.
  */
 #include <coronet/coronet.h>
 
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,6 +27,7 @@ static struct coronet_node_options options = {.size = sizeof options};
 static struct coronet_node *node;
 static coronet_group_t groups[N_GROUPS];
 static int epfd;
+static bool polls;
 
 static _Noreturn void end(int status)
 {
@@ -141,7 +143,7 @@ static void read_options(int argc, char **argv)
 	/* NOLINTBEGIN(concurrency-mt-unsafe): there is one thread yet */
 	options.runtime_dir = getenv("CORONET_RUNTIME_DIR");
 	options.log = print_line;
-	while ((c = getopt(argc, argv, "fc:n:E:W:")) != -1) {
+	while ((c = getopt(argc, argv, "fc:n:E:W:P")) != -1) {
 		if (c == 'c') {
 			options.config_file = optarg;
 		} else if (c == 'n') {
@@ -151,6 +153,8 @@ static void read_options(int argc, char **argv)
 		} else if (c == 'W') {
 			options.watcher = true;
 			options.watcher_program = optarg;
+		} else if (c == 'P') {
+			polls = true;
 		}
 	}
 	/* NOLINTEND(concurrency-mt-unsafe) */
@@ -174,8 +178,12 @@ int main(int argc, char **argv)
 	open_node();
 	for (;;) {
 		struct epoll_event ev;
-		if (epoll_wait(epfd, &ev, 1, -1) != 1) {
-			continue; /* stopped and continued */
+		if (polls) {
+			drain(0);
+			(void)sched_yield();
+		}
+		if (epoll_wait(epfd, &ev, 1, polls ? 0 : -1) != 1) {
+			continue; /* idle, or stopped and continued */
 		}
 		if (ev.data.u32 == N_GROUPS) {
 			take_signal(signal_fd);

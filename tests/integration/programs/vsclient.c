@@ -15,6 +15,10 @@
  *   B t nodeid pid seq good              brief form of M: messages from there up to seq
  *   E t why                              the last record: done, dead (the daemon), or what failed
  *
+ * With --random the times between messages vary. With --empty some messages have no bytes, and a
+ * receiver gives each the number that is next; so all must have joined first (--await), and stay.
+ * Each SIGUSR1 adds one to --count.
+ *
  * SIGTERM makes it stop sending and say so with a last message; it ends once it has that message
  * from each member of the group. Exit status 0: done; 3: the daemon died; 1: anything else.
  */
@@ -73,7 +77,9 @@ struct client {
 	uint64_t rate;  /**< messages a second; 0: as fast as they are taken */
 	uint32_t count; /**< messages to send */
 	unsigned safe_percent;
+	unsigned empty_percent;
 	bool brief;
+	bool at_random;
 
 	FILE *trace;
 	cpg_handle_t handle;
@@ -83,6 +89,8 @@ struct client {
 	size_t await;     /**< sends once the group has so many members */
 	uint32_t seq;     /**< of our latest accepted message */
 	size_t ready_len; /**< length of the built message that waits to be accepted; 0: none */
+	bool is_empty;    /**< that message is sent without its bytes */
+	uint64_t due_us;  /**< of the next message, from the start */
 	bool is_member;   /**< our own join has been delivered */
 	bool last_sent;
 	const char *fault; /**< what ends the run, if it went wrong */
@@ -95,6 +103,7 @@ struct client {
 /** The client of this process: signal handlers and callbacks get at it only so. */
 static struct client me;
 static volatile sig_atomic_t must_finish;
+static volatile sig_atomic_t n_more;
 
 static uint64_t now_us(void)
 {
@@ -115,6 +124,12 @@ static void on_term(int signum)
 {
 	(void)signum;
 	must_finish = 1;
+}
+
+static void on_more(int signum)
+{
+	(void)signum;
+	n_more = n_more + 1;
 }
 
 /* Messages. */
@@ -152,9 +167,10 @@ static void build(bool last)
 	struct head h = {.word = (me.seq + 1) << SEQ_SHIFT};
 	size_t len = last ? sizeof h : pick_len();
 
+	me.is_empty = !last && me.empty_percent != 0 && next_random() % 100 < me.empty_percent;
 	if (last) {
 		h.word |= FLAG_LAST;
-	} else if (next_random() % 100 < me.safe_percent) {
+	} else if (!me.is_empty && next_random() % 100 < me.safe_percent) {
 		h.word |= FLAG_SAFE;
 	}
 	for (size_t i = sizeof h; i < len; i += sizeof(uint64_t)) {
@@ -165,12 +181,16 @@ static void build(bool last)
 	h.sum = sum_of(me.nodeid, me.pid, h.word, me.msg + sizeof h, len - sizeof h);
 	memcpy(me.msg, &h, sizeof h);
 	me.ready_len = len;
+	if (me.rate != 0) {
+		me.due_us = me.at_random ? me.due_us + next_random() % (2 * SEC_US / me.rate + 1)
+					 : (me.seq + 1ull) * SEC_US / me.rate;
+	}
 }
 
 /** Offers the built message to the daemon; true if it was taken. */
 static bool offer(void)
 {
-	struct iovec iov = {.iov_base = me.msg, .iov_len = me.ready_len};
+	struct iovec iov = {.iov_base = me.msg, .iov_len = me.is_empty ? 0 : me.ready_len};
 	struct head h;
 	cs_error_t rc;
 	bool safe;
@@ -182,7 +202,7 @@ static bool offer(void)
 		me.seq = h.word >> SEQ_SHIFT;
 		if (!me.brief) {
 			fprintf(me.trace, "S %" PRIu64 " %" PRIu32 " %zu %d\n", now_us(), me.seq,
-				me.ready_len, safe);
+				iov.iov_len, safe);
 		}
 		me.ready_len = 0;
 		return true;
@@ -203,10 +223,9 @@ static int send_due(uint64_t start)
 			return 100;
 		}
 		if (me.ready_len == 0) {
-			uint64_t due =
-				start + (me.rate != 0 ? (uint64_t)me.seq * SEC_US / me.rate : 0);
+			uint64_t due = start + me.due_us;
 			uint64_t now = now_us();
-			if (!must_finish && me.seq >= me.count) {
+			if (!must_finish && me.seq >= me.count + (uint32_t)n_more) {
 				return 100;
 			}
 			if (!must_finish && due > now) {
@@ -259,6 +278,10 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group, uint32
 	if (s == NULL) {
 		me.fault = "senders";
 		return;
+	}
+	if (len == 0 && me.empty_percent != 0) {
+		h.word = (s->seq + 1) << SEQ_SHIFT;
+		good = true;
 	}
 	s->good = s->good && good && (s->count == 0 || h.word >> SEQ_SHIFT == s->seq + 1);
 	s->seq = h.word >> SEQ_SHIFT;
@@ -451,7 +474,7 @@ static int usage(void)
 	fputs("usage: vsclient --out FILE [--group NAME] [--seed N] [--rate MESSAGES_PER_S]\n"
 	      "                [--min BYTES] [--max BYTES] [--safe PERCENT] [--count N] "
 	      "[--await MEMBERS]\n"
-	      "                [--brief]\n",
+	      "                [--brief] [--random] [--empty PERCENT]\n",
 		stderr);
 	return 2;
 }
@@ -461,7 +484,8 @@ static bool options(int argc, char **argv)
 	static const struct option longs[] = {{"out", 1, NULL, 'o'}, {"group", 1, NULL, 'g'},
 		{"seed", 1, NULL, 's'}, {"rate", 1, NULL, 'r'}, {"min", 1, NULL, 'i'},
 		{"max", 1, NULL, 'a'}, {"safe", 1, NULL, 'f'}, {"count", 1, NULL, 'c'},
-		{"brief", 0, NULL, 'b'}, {"await", 1, NULL, 'w'}, {NULL, 0, NULL, 0}};
+		{"brief", 0, NULL, 'b'}, {"await", 1, NULL, 'w'}, {"random", 0, NULL, 'R'},
+		{"empty", 1, NULL, 'e'}, {NULL, 0, NULL, 0}};
 	int c;
 
 	me.group = "vs";
@@ -503,6 +527,12 @@ static bool options(int argc, char **argv)
 		case 'b':
 			me.brief = true;
 			break;
+		case 'R':
+			me.at_random = true;
+			break;
+		case 'e':
+			me.empty_percent = (unsigned)n;
+			break;
 		default:
 			return false;
 		}
@@ -521,6 +551,7 @@ int main(int argc, char **argv)
 	}
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	(void)sigaction(SIGTERM, &sa, NULL);
+	(void)sigaction(SIGUSR1, &(struct sigaction){.sa_handler = on_more}, NULL);
 	me.pid = (uint32_t)getpid();
 	me.random ^= (uint64_t)me.pid << 32;
 	me.msg = malloc(me.max + sizeof(uint64_t));

@@ -10,6 +10,7 @@ import functools
 import subprocess
 
 import harness  # noqa: F401
+import hot_ring
 import netns
 import vsrun
 from checks import expect
@@ -41,9 +42,10 @@ SHORT = {("udpu", "batches dropped"), ("knet", "batches dropped at one node"),
          ("knet", "long packets dropped"), ("udpu", "a narrow switch port")}
 
 
-def group(args, transport, kind=netns.Coronet):
+def group(args, transport, kind=netns.Coronet, idle="block"):
     # DPDK drops knet's first ping while it waits for ARP, and `token` sets the time of the next.
     totem = PATIENT if kind is netns.Coronet else {**PATIENT, "token": 10000}
+    totem = totem if idle == "block" else {**totem, "idle": idle}
     return Ledgers(args, rate=100, options={"size": 10000}, transport=transport,
                    kind=kind.of_build(args.build),
                    totem=totem | (MULTICAST if transport == "udp" else {}))
@@ -57,9 +59,11 @@ def write_through(args, g, fault):
     g.working(writes=600 if args.full else 100)
 
 
-def stays_direct(transport, fault, args, kind=netns.Coronet):
-    with group(args, transport, kind) as g:
+def stays_direct(transport, fault, args, kind=netns.Coronet, idle="block"):
+    with group(args, transport, kind, idle) as g:
         write_through(args, g, fault)
+        if idle != "block":
+            hot_ring.becomes(g, True)
         expect(not any("(fallback" in g.cluster.log_text(node) for node in g.nodes),
                "the group has fallen back")
         g.wait_mode("direct")
@@ -88,6 +92,8 @@ def main():
     named = [(f"{form}, {name}", functools.partial(stays_direct, transport, fault))
              for form, transport in FORMS.items() for name, fault in FAULTS.items()
              if args.full or args.only or (form, name) in SHORT]
+    named += [(f"a hot ring, {name}", functools.partial(stays_direct, "udpu", fault, idle="yield"))
+              for name, fault in FAULTS.items() if args.full or args.only or name == "loss"]
     named.append(("no datagrams, at one node", functools.partial(falls_back, [2])))
     if args.full or args.only:
         lossy = drop("output", 'oifname "eth0" numgen random mod 100 < 60', 3)

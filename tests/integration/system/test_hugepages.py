@@ -16,6 +16,7 @@ import sys
 import time
 
 import harness
+import hot_ring
 import netns
 import vsrun
 
@@ -258,10 +259,17 @@ def without_pages(kind):
     return "one warning; none where normal pages are asked for; no start where hugepages are"
 
 
+def hot(args):
+    with reserved(192) as granted:
+        if not granted:
+            raise vsrun.NotRun("the host does not give hugepages")
+        return hot_ring.transport(args, extra="ipc {\n\thugepages: yes\n}\n")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("a host with hugepages", present), ("the budget", budget),
-                       ("a host without", absent)])
+                       ("a hot ring", hot), ("a host without", absent)])
 
 
 if __name__ == "__main__":

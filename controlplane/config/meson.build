@@ -1,5 +1,6 @@
 # corosync.conf: grammar, table of keys, plain values.
 config_src = files(
+  'cgroup.c',
   'conf.c',
   'apply/conf_addresses.c',
   'apply/conf_apply.c',

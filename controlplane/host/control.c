@@ -494,21 +494,15 @@ static enum cn_exit_status open_control(
 enum cn_exit_status cn_control_open(
 	const struct cn_control_conf *conf, struct cn_control **ret, char *errbuf, size_t errlen)
 {
-	struct cn_resident *resident = NULL;
-	int rc = cn_planes_prefault_budget(conf->conf) != 0
-			 ? cn_resident_begin(conf->guest == NULL, &resident)
-			 : 0;
+	struct cn_resident *resident = cn_planes_prefault_budget(conf->conf) != 0
+					       ? cn_resident_begin(conf->guest == NULL)
+					       : NULL;
 	enum cn_exit_status status = open_control(conf, ret, errbuf, errlen);
 
-	if (rc == 0) {
-		rc = cn_resident_end(resident, status == CN_EXIT_OK);
+	if (status == CN_EXIT_OK && resident != NULL) {
+		cn_control_prefault(*ret, resident);
 	}
-	if (rc != 0) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"Cannot read /proc/self/maps (%s): the poll thread will take page faults. "
-			"Mount /proc, or set ipc.prefault_budget: 0.",
-			strerrordesc_np(-rc));
-	}
+	cn_resident_free(resident);
 	return status;
 }
 

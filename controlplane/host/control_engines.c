@@ -30,7 +30,7 @@ static void give_memory(struct cn_control *c, uint32_t idx)
 	if (g->mem == NULL) {
 		g->mem = cn_loader_alloc(c->planes.loader, idx, g->bytes);
 	}
-	if (g->mem != NULL && cn_planes_prefault_budget(c->conf.conf) != 0) {
+	if (g->mem != NULL && c->prefaulted != 0) {
 		(void)cn_prefault(g->mem, g->bytes, true);
 	}
 	it.grow.mem = g->mem;

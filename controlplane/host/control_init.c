@@ -79,8 +79,6 @@ static int open_membership(struct cn_control *c, uint64_t ring_seq)
 
 	cn_control_memb_conf(c, &ec.memb);
 	ec.memb.ring_seq = ring_seq;
-	ec.prefaults = cn_planes_prefault_budget(c->conf.conf) != 0;
-	ec.n_nodes = (uint32_t)c->conf.conf->n_nodes;
 	return cn_effects_open(&ec, &cn_control_ring_ops, c, &c->effects);
 }
 
@@ -125,7 +123,6 @@ static int open_server(struct cn_control *c)
 		.dir = c->conf.runtime_dir,
 		.hugepages = cn_uplink_hugepages(c->conf.conf),
 		.hugepage_budget = (uint64_t)c->conf.conf->ipc.hugepage_budget_mib << 20,
-		.prefault_budget = cn_planes_prefault_budget(c->conf.conf),
 		.plain_told = cn_planes_lacks_hugepages(&c->planes),
 		.desk = c->planes.desk,
 		.own_desk = cn_office_desk(c->office),

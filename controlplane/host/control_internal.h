@@ -114,8 +114,10 @@ struct cn_control {
 	cn_ns link_late_at; /**< when to report that the interface is not up; CN_NEVER: it is, or
 			       was reported */
 	struct cn_control_grow grow[CN_SERVICES_MAX]; /**< by engine: memory it waits for */
-	cn_ns grow_at;    /**< when to try for such memory again; CN_NEVER: none is missing */
-	char memory[384]; /**< description of the planes' memory */
+	cn_ns grow_at;       /**< when to try for such memory again; CN_NEVER: none is missing */
+	uint64_t prefaulted; /**< at the start [bytes]; 0: all pages come at their first use */
+	bool logged_no_room; /**< for prefaulting */
+	char memory[384];    /**< description of the planes' memory */
 	struct cn_patience patience; /**< with a synchronisation that hangs */
 	struct cn_pulse pulse;       /**< the poll core's */
 	struct cn_recent recent;     /**< what has gone wrong lately */
@@ -133,6 +135,11 @@ struct cn_control {
 	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */
 };
+
+struct cn_resident;
+
+/** Makes an opened node's memory resident if there is room, or logs why not. @role control */
+void cn_control_prefault(struct cn_control *c, struct cn_resident *r);
 
 /** @return the state of knet's links, valid until the next call; NULL: no knet. @role control */
 static inline const struct cn_links_report *cn_control_links(const struct cn_control *c)

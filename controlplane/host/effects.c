@@ -40,6 +40,7 @@ struct cn_effects_host {
 	bool started;
 	bool leaving;
 	bool left;
+	bool prefaults;
 	uint32_t n_rings;
 	struct cn_ring *rings[RINGS_MAX]; /**< all there are, wherever they are now */
 	uint32_t n_spare;
@@ -76,7 +77,7 @@ static void *alloc_for_data(const struct cn_effects_host *h, size_t len)
 {
 	void *mem = calloc(1, len);
 
-	if (mem != NULL && h->conf.prefaults) {
+	if (mem != NULL && h->prefaults) {
 		(void)cn_prefault(mem, len, true);
 	}
 	return mem;
@@ -142,9 +143,6 @@ static bool make_slots(struct cn_effects_host *h, uint32_t n)
 		uint8_t *slot = malloc(CN_SLOT_BYTES);
 		if (slot == NULL) {
 			return false;
-		}
-		if (h->conf.prefaults) {
-			(void)cn_prefault(slot, CN_SLOT_BYTES, true);
 		}
 		h->slots[h->n_slots++] = slot;
 	}
@@ -369,7 +367,7 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_PONG});
 		break;
 	case CN_EVT_SLOT:
-		if (h->ops->slot_idle != NULL && !h->conf.prefaults) {
+		if (h->ops->slot_idle != NULL && !h->prefaults) {
 			h->ops->slot_idle(h->env, it->slot);
 		}
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_SLOT, .slot = it->slot});
@@ -493,13 +491,27 @@ int cn_effects_open(const struct cn_effects_conf *conf, const struct cn_effects_
 		cn_effects_close(h);
 		return -ENOMEM;
 	}
-	if (conf->prefaults) {
-		/* Mapping megabytes while a ring forms could outlast a short timeout. If memory is
-		 * lacking now, op_install_alloc() asks again and reports it. */
-		(void)make_slots(h, CN_MIN(CN_PACK_SETS * conf->n_nodes + 1, CN_PACK_SLOTS));
-	}
 	*ret = h;
 	return 0;
+}
+
+static uint32_t slots_for(uint32_t n_nodes)
+{
+	return CN_MIN(CN_PACK_SETS * n_nodes + 1, CN_PACK_SLOTS);
+}
+
+uint64_t cn_effects_prefault_bytes(uint32_t n_nodes)
+{
+	return (uint64_t)slots_for(n_nodes) * CN_SLOT_BYTES;
+}
+
+void cn_effects_prefault(struct cn_effects_host *h, uint32_t n_nodes)
+{
+	h->prefaults = true;
+	(void)make_slots(h, slots_for(n_nodes)); /* op_install_alloc() asks again, and reports it */
+	for (uint32_t i = 0; i < h->n_slots; i++) {
+		(void)cn_prefault(h->slots[i], CN_SLOT_BYTES, true);
+	}
 }
 
 void cn_effects_close(struct cn_effects_host *h)

@@ -45,8 +45,6 @@ struct cn_effects_conf {
 	struct cn_memb_conf memb;
 	struct cn_channel *channel;
 	struct cn_pool *pool; /**< the control plane's frames */
-	bool prefaults;       /**< what the data plane gets is resident, and stays so */
-	uint32_t n_nodes;     /**< of the nodelist */
 };
 
 /** @return 0; -ENOMEM. @role control */
@@ -85,5 +83,17 @@ void cn_effects_suspect(struct cn_effects_host *h, uint32_t node, cn_ns now);
 
 /** The membership object, for status and tests. @return still the host's. @role control */
 struct cn_memb *cn_effects_memb(struct cn_effects_host *h);
+
+/** @return what cn_effects_prefault() takes [bytes]. @role control */
+uint64_t cn_effects_prefault_bytes(uint32_t n_nodes);
+
+/**
+ * Makes the assembly buffers of so many nodes resident now, because mapping megabytes while a ring
+ * forms could outlast a short timeout. From then on all buffers keep their pages, and new rings are
+ * resident too.
+ *
+ * @role control
+ */
+void cn_effects_prefault(struct cn_effects_host *h, uint32_t n_nodes);
 
 #endif

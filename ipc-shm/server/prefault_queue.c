@@ -50,6 +50,9 @@ bool cn_prefault_queue_add(
 		}
 		return false;
 	}
+	if (!q->has_room(q->env, q->used + CLIENT_BYTES)) {
+		return false;
+	}
 	q->used += CLIENT_BYTES;
 	s->is_prefaulted = true;
 	*link_to(q, s) = s;

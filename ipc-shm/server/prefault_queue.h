@@ -17,6 +17,8 @@
 struct cn_prefault_queue {
 	uint64_t limit; /**< [bytes]; 0: no client's pages are mapped ahead */
 	uint64_t used;  /**< [bytes] */
+	bool (*has_room)(void *env, uint64_t bytes); /**< see cn_server_prefault() */
+	void *env;
 	bool logged_limit;
 	struct cn_session *first; /**< of those that wait; NULL: none */
 	uint32_t map_idx;         /**< how far the first has come */
@@ -24,7 +26,7 @@ struct cn_prefault_queue {
 };
 
 /**
- * Lets a session wait, if the budget has room. Logs the first one for which it has none.
+ * Lets a session wait, if the budget and has_room() allow it. Logs the first one over the budget.
  *
  * @param s its memory is sealed, so that its client cannot take the pages away again
  * @return false: the session goes on without

@@ -87,7 +87,6 @@ int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret)
 	s->hugepages = (struct cn_hugepage_budget){.want = conf->hugepages,
 		.limit = conf->hugepage_budget,
 		.logged_shortage = conf->plain_told};
-	s->prefault.limit = conf->prefault_budget;
 	s->listener = -1;
 	s->retry = CN_NEVER;
 	s->resume = CN_NEVER;
@@ -219,6 +218,14 @@ out:
 uint32_t cn_server_clients(const struct cn_server *s)
 {
 	return s->n_sessions;
+}
+
+void cn_server_prefault(
+	struct cn_server *s, uint64_t budget, bool (*has_room)(void *env, uint64_t bytes))
+{
+	s->prefault.limit = budget;
+	s->prefault.has_room = has_room;
+	s->prefault.env = s->conf.env;
 }
 
 uint64_t cn_server_hugepage_bytes(const struct cn_server *s)

@@ -64,9 +64,6 @@ struct cn_server_conf {
 	const char *dir;    /**< runtime directory, whose last part is made; NULL: do not listen */
 	enum cn_hugepages_want hugepages; /**< for the queues of groups */
 	uint64_t hugepage_budget;         /**< the most that those may take [bytes] */
-	/** The most of `desk`'s clients' queues that is mapped before it gets them [bytes]. Unless
-	 * it is 0, so is each chunk. */
-	uint64_t prefault_budget;
 	bool plain_told; /**< it has already been logged that there are no hugepages */
 	struct cn_desk *desk;
 	/** Desk of the services that are served on this thread, or NULL. It gets commands by call;
@@ -214,5 +211,15 @@ uint32_t cn_server_clients(const struct cn_server *s);
 
 /** @return how much of the hugepage budget is in use [bytes]. @role control */
 uint64_t cn_server_hugepage_bytes(const struct cn_server *s);
+
+/**
+ * From now on maps each chunk, and the queues of `desk`'s new clients, before the desk gets them.
+ *
+ * @param budget   the most of those queues [bytes]
+ * @param has_room asked with conf's env for each client: may the queues take so much in all?
+ * @role control
+ */
+void cn_server_prefault(
+	struct cn_server *s, uint64_t budget, bool (*has_room)(void *env, uint64_t bytes));
 
 #endif

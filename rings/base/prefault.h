@@ -2,9 +2,11 @@
 /*
  * Maps pages before their first use, so that a thread that polls takes no page fault.
  *
- * The kernel does the touching. The content therefore stays as it is while other threads write it,
- * and a page that cannot be had is an error instead of a signal. After an error, and before Linux
- * 5.14, pages come at their first use.
+ * The kernel does the touching, so the content stays as it is while other threads write it. After
+ * an error, and before Linux 5.14, pages come at their first use.
+ *
+ * A page beyond a memory limit is no error: the kernel kills a process for it, as at any other
+ * fault. Whoever maps much must first see that there is room.
  */
 #ifndef CN_PREFAULT_H
 #define CN_PREFAULT_H

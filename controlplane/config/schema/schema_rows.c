@@ -506,7 +506,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "With `idle: spin` or `yield`, the node makes its memory resident at the "
 			"start, so that the poll thread takes no page fault. It does the same with "
 			"5 MiB of queues for each libcpg handle or libcoronet group, while this "
-			"budget lasts. 0: all pages come at their first use."},
+			"budget lasts. Both take at most a quarter of the memory that the host "
+			"and the control group have left. 0: all pages come at their first use."},
 	{"ipc.client_backlog", U32, RESTART, .unit = "MiB", .min = 2, .max = 65536, .deflt = "64",
 		CONF(ipc.client_backlog_mib),
 		.help = "Undelivered data that is kept for one slow client. When half of this "

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A polling node's poll thread takes no page fault once its clients have joined, and clients cannot
-make the node hold more memory for that than ipc.prefault_budget allows."""
+make the node hold more memory for that than ipc.prefault_budget and its control group allow."""
 
 import contextlib
 import re
 import signal
 import subprocess
 import sys
+import tempfile
 from functools import partial
 from pathlib import Path
 
@@ -63,11 +64,16 @@ def pages_moved():
     return int(found[1]) if found else 0
 
 
-def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="no"):
+def plain_program(args):
     program = f"{args.build}/tests/integration/page_faults"
     if re.search(r"lib[at]san", subprocess.run(["ldd", program], capture_output=True, text=True,
                                                check=True).stdout):
         raise NotRun("a sanitizer's own memory takes page faults")
+    return program
+
+
+def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="no"):
+    program = plain_program(args)
     with contextlib.ExitStack() as stack:
         if hugepages == "yes" and not stack.enter_context(reserved(128)):
             raise NotRun("the host does not give hugepages")
@@ -91,10 +97,10 @@ def resident_clients(cluster):
 
 
 @contextlib.contextmanager
-def one_node(args, idle, budget_mib):
+def one_node(args, idle, budget_mib, prefix=()):
     with netns.Cluster({1: netns.Coronet.of_build(args.build)}, totem={"idle": idle},
                        extra=f"ipc {{\n\tprefault_budget: {budget_mib}\n}}\n") as cluster:
-        cluster.start()
+        cluster.start(prefix=prefix)
         cluster.wait_ring([1])
         yield cluster
 
@@ -151,6 +157,55 @@ def killed_clients(args):
     return "the whole budget has come back after 30 kills"
 
 
+@contextlib.contextmanager
+def memory_group(mib):
+    """A new child of this process's control group. Yields the words that run a program in it."""
+    groups = Path("/proc/self/cgroup").read_text(encoding="ascii")
+    v1 = re.search(r"(?m)^\d+:memory:(.*)$", groups)
+    own = f"memory{v1[1]}" if v1 else groups.partition("0::")[2].strip()
+    try:
+        group = Path(tempfile.mkdtemp(prefix="coronet-", dir=f"/sys/fs/cgroup/{own}"))
+    except OSError as e:
+        raise NotRun(f"no control group can be made: {e}") from e
+    try:
+        limit = group / ("memory.limit_in_bytes" if v1 else "memory.max")
+        if not limit.exists():
+            raise NotRun("a new control group has no memory controller")
+        limit.write_text(str(mib << 20), encoding="ascii")
+        yield ["sh", "-c", 'echo 0 >"$0" && exec "$@"', str(group / "cgroup.procs")]
+    finally:
+        procs = group / "cgroup.procs"
+        vsrun.wait_for(lambda: not procs.read_text(encoding="ascii"), PATIENCE_S,
+                       "processes stay in the control group")
+        group.rmdir()
+
+
+def limited(args, mib, whose):
+    """The queues of all these clients would exceed the limit."""
+    plain_program(args)
+    with memory_group(mib) as prefix, one_node(args, "yield", 1024, prefix) as cluster:
+        hold(cluster, 150)
+        cluster.wait_log(1, f"The memory of {whose} is not prefaulted.*the control group's")
+        expect_equal("lines", cluster.log_text(1).count("is not prefaulted"), 1)
+        expect(cluster.alive(1), "the daemon has ended")
+        resident = resident_clients(cluster)
+    expect_equal("some clients are resident", resident != 0, whose != "the node")
+    expect(5 * resident <= mib // 4, f"{resident} clients are resident")
+    return f"{resident} of 150 idle clients are resident within {mib} MiB"
+
+
+def reservations(args):
+    plain_program(args)
+    kind = netns.Coronet.of_build(args.build)
+    with netns.Cluster({1: kind}, totem={"idle": "yield"}) as cluster:
+        node = cluster.nodes[1]
+        said = cluster.run(1, [f"{args.build}/tests/integration/reservations", node.conf,
+                               kind.engine_dir(node)]).stdout
+    expect("resident pages: 0\n" in said, said)
+    expect("The node's heap is not prefaulted" in said, said)
+    return "what another thread maps while a node opens stays untouched"
+
+
 def main():
     args = vsrun.arguments(__doc__)
     forms = {"udpu": {}, "udp": {"transport": "udp"}, "hugepages": {"hugepages": "yes"},
@@ -160,7 +215,9 @@ def main():
     parts = {f"{'embedded' if embedded else 'daemon'}, {name}":
              partial(no_faults, embedded=embedded, **form)
              for name, form in forms.items() for embedded in (False, True)}
-    parts |= {"budget": budget, "killed clients": killed_clients}
+    parts |= {"budget": budget, "killed clients": killed_clients, "reservations": reservations,
+              "limit at the start": partial(limited, mib=64, whose="the node"),
+              "limit for clients": partial(limited, mib=640, whose="further clients")}
     vsrun.parts(args, parts.items())
 
 

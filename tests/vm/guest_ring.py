@@ -118,14 +118,14 @@ class Ring:
                 raise Failed(f"no ring of {count} within {seconds} s\n{logs}")
             time.sleep(0.2)
 
-    def client(self, i):
-        """A client that sends throughout."""
+    def client(self, i, *options):
+        """A client that sends throughout; the options are vsclient's."""
         n = len(self.clients) + 1
         name = f"{self.model}/trace-{n}"
         self.paths.append(os.path.join(self.g.share_dir, name))
         self.clients.append(self.g.popen(
-            [self.client_program, "--out", f"/run/share/{name}", "--seed", str(n), "--rate", "40"],
-            env=self.env(i)))
+            [self.client_program, "--out", f"/run/share/{name}", "--seed", str(n), "--rate", "40",
+             *options], env=self.env(i)))
 
     def fault(self):
         """Notes that a fault begins now, by the guest's clock."""

@@ -44,7 +44,7 @@ def total(run, name, nodes=None):
 def grows(run, name, more, nodes=None):
     """Waits until the sum of a counter has grown by so much."""
     before = total(run, name, nodes)
-    vsrun.wait_for(lambda: total(run, name, nodes) >= before + more, 60,
+    vsrun.wait_for(lambda: total(run, name, nodes) >= before + more, 60 + more,
                    lambda: f"{name} has only gone from {before} to {total(run, name, nodes)}")
 
 

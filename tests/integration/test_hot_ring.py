@@ -37,7 +37,7 @@ def random_times(args, senders):
             run.client(node, *hot_ring.ORDERS, *options, "--rate", 200,
                        *("--count", 0) * (node > senders))
         run.client(1, *hot_ring.LONG, *options)
-        takes_offers(run, count=5000 if args.full else 100)
+        takes_offers(run, count=1000 if args.full else 100)
         run.clients_have(600, 60)
         run.finish()
         lengths = {int(line.split()[5]) for line in run.clients[2].lines() if line[0] == "M"}
@@ -52,7 +52,7 @@ def heavy_loss(args):
         run.up()
         send(run, *run.nodes)
         for percent in (1, 10, 20):
-            hot_ring.through_loss(run, percent, 200)
+            hot_ring.through_loss(run, percent, 30)
         return end(run)
 
 

@@ -383,7 +383,7 @@ static uint32_t show_and_flush(struct cn_core *c)
 {
 	uint32_t sent = 0;
 
-	if (c->n_outbox != 0) {
+	if (c->n_outbox != 0 && !defers_outbox(c)) {
 		/* If the token follows our messages, the next holder is waiting to answer them. */
 		const struct cn_tx *last = &c->outbox[c->n_outbox - 1];
 		bool hands_over = (c->outbox[0].to == CN_TO_ALL && last->to != CN_TO_ALL) ||
@@ -494,6 +494,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 
 	note_pause(c, now);
 	c->now = now;
+	c->offers_before = c->totem_stats->offers_accepted;
 	work += take_commands(c);
 	/* Before receiving: what misses the token waits for a whole rotation. */
 	work += take_requests(c);

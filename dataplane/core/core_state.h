@@ -48,6 +48,7 @@ struct cn_core {
 	struct cn_latency_probe probe;
 	const struct cn_totem_stats *totem_stats;
 	cn_ns token_interval; /**< the last that was counted */
+	uint64_t offers_before; /**< those that were accepted before the running step */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
 	struct cn_pacer pacer;
@@ -93,6 +94,18 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 	} else {
 		frame_return(c, f);
 	}
+}
+
+/**
+ * Does the outbox wait for the next step? A client in the poll thread gets a message only when the
+ * step ends, and sending takes half as long as a hop. In a ring of two, an accepted offer's frame
+ * only returns the message to its sender, so the client goes first.
+ */
+static inline bool defers_outbox(const struct cn_core *c)
+{
+	return c->totem_stats->offers_accepted != c->offers_before && c->conf.send_first &&
+	       c->n_outbox == 1 && cn_totem_ring(c->totem) != NULL &&
+	       cn_totem_ring(c->totem)->n_members == 2;
 }
 
 /** Tells the transport what the members do with several links. */

@@ -102,7 +102,7 @@ static bool op_ready(void *env)
 {
 	struct cn_core *c = env;
 
-	if (c->conf.send_first && c->n_outbox != 0) {
+	if (c->conf.send_first && c->n_outbox != 0 && !defers_outbox(c)) {
 		(void)cn_outbox_flush(c); /* the rest goes at the end of the step */
 	}
 	return c->conf.delivery->ready == NULL || c->conf.delivery->ready(c->conf.delivery_env);

@@ -10,7 +10,7 @@ SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, failover.FAILOVER, bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
     corosync.NETWORK,
-    aeron.ANSWERS, aeron.RATES, arrivals.SECTION,
+    aeron.ANSWERS, aeron.RATES, arrivals.SECTION, arrivals.HOPS,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING, locks.LOCKS,

@@ -25,6 +25,7 @@ LOST = "datagrams lost [%]"
 MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]"}
 AERON = "aeron"
 NODES = {"sockets": "sockets", "xdp": "AF_XDP", "memif": "memif"}
+RINGS = {"hot": "a hot ring", "ordinary": "an ordinary ring"}
 PREFIXES = {BASELINE: "baseline-", CORONET: ""}
 # The bare device does not repair a loss, and memif does not pass the bridge.
 LOSSLESS = ("bare", "memif", "baseline-memif")
@@ -135,9 +136,20 @@ def arrivals(run: Run) -> None:
                 with_loss(run, aeron, row)
 
 
+def hops(run: Run) -> None:
+    program = run.program("tests/sim/sim_hot", run.options.test_build)
+    table = subprocess.run([program, "--table"], capture_output=True, text=True, check=True).stdout
+    for line in table.splitlines()[1:]:
+        nodes, senders, *costs = line.split()
+        for system, (n_hops, datagrams) in zip(RINGS, (costs[:2], costs[2:])):
+            run.sheet.add(f"{senders} of {nodes} nodes send" + "s" * (senders == "1"), system,
+                          {"[hops]": float(n_hops), "[datagrams]": float(datagrams)})
+
+
+HOPS = Section("hops", "messages at random times, in the simulator", hops, 10, RINGS)
 SECTION = Section(
     "arrivals", "messages at random times, one way, beside Aeron", arrivals, 480, {
         "bare": "the bare AF_XDP device", AERON: "Aeron, invoker",
         **{PREFIXES[system] + name: f"{of} on {device}" for name, device in NODES.items()
            for system, of in ((BASELINE, "baseline"), (CORONET, "Coronet"))}},
-    on_request=True, controls=tuple(PREFIXES[BASELINE] + name for name in NODES))
+    controls=tuple(PREFIXES[BASELINE] + name for name in NODES))

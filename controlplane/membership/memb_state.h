@@ -102,6 +102,8 @@ struct cn_memb {
 	uint32_t n_awaited;         /**< of the last proposal */
 	cn_ns silence_ns;           /**< of the failure detector */
 	bool by_proposal;           /**< proc is `chosen`; see proposed.h */
+	/** When each node of `proc` last sent a JOIN that counted for this proposal, or 0. */
+	cn_ns joined_at[CN_NODES_MAX];
 
 	uint32_t foreign;     /**< whose frame of another ring ended our last one; 0: none */
 	uint64_t foreign_seq; /**< seq of that other ring */

@@ -12,6 +12,8 @@
 #include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
+#include <string.h>
+
 /** The commit token and the representative's JOIN are repeated within so many `totem.join`. */
 #define RETRY_JOINS_MAX 4u
 /** Each member sends all others at least so many JOINs before they would give it up. */
@@ -20,6 +22,7 @@
 void cn_proposed_begin(struct cn_memb *m)
 {
 	m->by_proposal = m->conf.detector && cn_proc_set_within(&m->memb, &m->watched);
+	memset(m->joined_at, 0, sizeof m->joined_at);
 }
 
 void cn_proposed_follow(struct cn_memb *m)
@@ -29,6 +32,9 @@ void cn_proposed_follow(struct cn_memb *m)
 
 		(void)news; /* a JOIN follows in any case */
 		return;
+	}
+	if (!cn_proc_set_equal(&m->proc, &m->chosen)) {
+		memset(m->joined_at, 0, sizeof m->joined_at);
 	}
 	m->proc = m->chosen;
 	for (uint32_t i = m->failed.n; i-- != 0;) {
@@ -64,6 +70,46 @@ static void await_leases(struct cn_memb *m)
 	}
 }
 
+/**
+ * Does the JOIN give up a node that we hear, and spare others? Its sender may be nearly deaf, and
+ * have heard those by chance. If we took its list over, the sound nodes would give each other up.
+ * The detector leaves out one end of that path instead, or our own timeout gives the sender up.
+ *
+ * A node in COMMIT sends no JOIN for a token timeout, so it counts as heard for that long.
+ */
+static bool is_disputed(const struct cn_memb *m)
+{
+	cn_ns lately = m->conf.totem.token_ns + 2 * cn_proposed_join_interval(m);
+	bool accuses = false;
+	bool spares = false;
+
+	for (uint32_t i = 0; i < m->proc.n; i++) {
+		uint32_t id = m->proc.id[i];
+		bool is_heard = id == m->conf.totem.me ||
+				(m->joined_at[i] != 0 && m->now < m->joined_at[i] + lately);
+
+		if (id != m->in.join.system_from && !cn_proc_set_has(&m->failed, id)) {
+			accuses |= cn_proc_set_has(&m->in.failed, id) && is_heard;
+			spares |= !cn_proc_set_has(&m->in.failed, id);
+		}
+	}
+	return accuses && spares && !CN_MUTANT(deaf_node_believed);
+}
+
+/** For a JOIN with our proposal. The sender of a disputed one no longer counts as heard, so that we
+ * follow those who give it up. @return false if it is disputed */
+static bool weigh_join(struct cn_memb *m)
+{
+	bool is_believed = m->in.join.nodeid == 0 || !is_disputed(m);
+
+	for (uint32_t i = 0; i < m->proc.n; i++) {
+		if (m->proc.id[i] == m->in.join.system_from) {
+			m->joined_at[i] = is_believed && m->in.join.nodeid != 0 ? m->now : 0;
+		}
+	}
+	return is_believed;
+}
+
 bool cn_proposed_takes_join(struct cn_memb *m)
 {
 	const struct cn_join *j = &m->in.join;
@@ -78,11 +124,13 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 	if (m->in.mark != CN_MARK_CHOSEN && j->system_from != m->conf.totem.me) {
 		m->by_proposal = false;
 	}
+	if (!m->by_proposal) {
+		return true;
+	}
 	theirs = m->in.proc;
 	/* A leave does not list its sender. */
-	if (!m->by_proposal || (cn_proc_set_add(&theirs, j->system_from) &&
-				       cn_proc_set_equal(&theirs, &m->proc))) {
-		return true;
+	if (cn_proc_set_add(&theirs, j->system_from) && cn_proc_set_equal(&theirs, &m->proc)) {
+		return weigh_join(m);
 	}
 	await_leases(m);
 	return false;

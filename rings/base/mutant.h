@@ -105,6 +105,7 @@
 	X(crashes_add_up, "each crash before a daemon rejoins begins a new patience") \
 	X(crashed_not_held, "a daemon that was dropped for a crash is taken back at once") \
 	X(stopped_not_held, "a patient ring takes a daemon back at once after a clean stop") \
+	X(deaf_node_believed, "nodes give up a node that they hear, on the word of a deaf one") \
 	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \

@@ -98,6 +98,7 @@ MUTANTS = {
     "crashes_add_up": "Q4",
     "crashed_not_held": "Q11",
     "stopped_not_held": "Q11",
+    "deaf_node_believed": "Q2",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

@@ -151,6 +151,24 @@ static void play_shared_loss(struct cn_untidy *u)
 	}
 }
 
+/** Node 1 gets no JOIN of node 2, and later none at all, so it gives up node 2 alone. It dies as
+ * soon as its failed list has reached the others. */
+static void play_deaf_accuser(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u) & ~(1u << NODE_1);
+	cn_untidy_filter(u, NODE_2, NODE_1, CN_FILTER_JOINS, 2 * o->consensus);
+	end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
+	pass(u, o->consensus / 2);
+	filter_joins(u, NODE_1, true, 2 * o->consensus);
+	AWAIT(u, detector(u, NODE_1)->node[NODE_2].hold_down.failed);
+	pass(u, o->latency + o->jitter + o->plane_delay);
+	cn_untidy_kill(u, NODE_1, 2 * o->consensus);
+	pass(u, o->consensus);
+	expect_quorum(u, u->keepers);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_DEVICE, miss_frames_soon),
@@ -164,6 +182,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(leases_in_turn, 7, CN_UNTIDY_MAJORITY, short_consensus),
 	CN_PLAY(missed_recovery, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
 	CN_PLAY(shared_loss, 5, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(deaf_accuser, 4, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_membership = {plays, CN_ARRAY_LEN(plays)};

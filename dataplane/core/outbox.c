@@ -101,6 +101,7 @@ void cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
 
 	if (c->detector != NULL) {
 		cn_detect_sending(c, f);
+		tx.to = cn_detector_stays_alone(c->detector) ? c->conf.detector.me : to;
 	}
 	if (type_of(f) == CN_WIRE_COMMIT) {
 		learn_members(c, f);

@@ -29,6 +29,9 @@ static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 {
 	struct cn_core *c = env;
 
+	if (c->alone && c->detector != NULL && cn_detector_stays_alone(c->detector)) {
+		to = c->conf.detector.me;
+	}
 	if (c->detector != NULL && type_of(f) == CN_WIRE_MERGE_DETECT) {
 		cn_detect_sending(c, f);
 	}

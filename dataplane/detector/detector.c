@@ -119,6 +119,7 @@ struct cn_detector *cn_detector_init(
 	d->node[0].chosen = true;
 	d->node[0].head.nodeid = conf->me;
 	d->node[0].head.incarnation = conf->incarnation;
+	d->rejoin.awaited = cn_detector_is_patient(d);
 	cn_detector_reconf(d, conf);
 	return d;
 }
@@ -306,13 +307,13 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	d->refresh_at = CN_NEVER;
 	cn_listen_refresh(d, now);
 	cn_lease_expire(d, now);
+	cn_rejoin_judge(d, now);
 	choose_again(d, now);
 	cn_choose_limit_wait(d, now);
 	choose_again(d, now);
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
 	cn_rival_judge(d, now);
-	cn_rejoin_judge(d, now);
 	cn_merge_wait_judge(d, now);
 	cn_arrivals_judge(d, now);
 	cn_regroup_judge(d, now);

@@ -18,7 +18,7 @@
  *   rival.c      which of two rings with quorum yields
  *   arrivals.c   a large cluster admits starting nodes in batches
  *   regroup.c    after an outage, a patient node waits for the rest of its last quorum
- *   rejoin.c     a patient daemon that has restarted stays alone for a while
+ *   rejoin.c     a patient daemon that starts stays alone for a while
  *   merge_wait.c clients join groups only after a merge that is about to come
  *   propose.c    what membership is told
  *   beat.c       sending heartbeats
@@ -44,6 +44,7 @@ struct cn_detector_conf {
 	cn_ns patience_ns;    /**< a silent member is kept so long; 0: the next, unannounced */
 	cn_ns short_patience_ns; /**< the same beside a node that announces no patience */
 	cn_ns token_ns;          /**< a longer pause ends our ring; the unit of the hold-down */
+	cn_ns link_delay_ns;     /**< Corosync's links take so long to come up */
 	bool multicast;    /**< the ring needs multicast, so a node must be heard that way too */
 	bool counts_votes; /**< a ring keeps outsiders away only while it has quorum */
 	uint32_t votes;    /**< of this node; 1 if nobody counts them */
@@ -197,6 +198,10 @@ bool cn_detector_on_membership(struct cn_detector *d, uint32_t node, bool marked
  * @role owner
  */
 bool cn_detector_admits(struct cn_detector *d, uint32_t node, bool ordered);
+
+/** A node without heartbeats merges with any ring that it hears of.
+ * @return true if no packet of Totem may go to other nodes yet; see rejoin.h. @role owner */
+bool cn_detector_stays_alone(const struct cn_detector *d);
 
 /**
  * To be called before anything else whenever the owner runs: takes note if it was not scheduled.

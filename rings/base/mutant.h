@@ -103,8 +103,9 @@
 	X(crash_drops_member, "a patient ring drops a crashed daemon at once") \
 	X(restart_drops_member, "a new daemon's first heartbeat costs its node the ring") \
 	X(crashes_add_up, "each crash before a daemon rejoins begins a new patience") \
-	X(crashed_not_held, "a daemon that was dropped for a crash is taken back at once") \
-	X(stopped_not_held, "a patient ring takes a daemon back at once after a clean stop") \
+	X(held_too_briefly, "a node is back sooner than links with a long token come up") \
+	X(classic_merges_early, "a new daemon merges at once with nodes without heartbeats") \
+	X(newcomer_prevails, "a ring yields to a new daemon that has quorum alone") \
 	X(deaf_node_believed, "nodes give up a node that they hear, on the word of a deaf one") \
 	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \

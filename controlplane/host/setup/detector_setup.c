@@ -39,6 +39,18 @@ void cn_detector_setup_start(const struct cn_conf *conf, struct cn_map *keys, bo
 	cn_detector_setup_update(conf, ret);
 }
 
+/** Pacemaker's daemons need two seconds to find a new daemon, however short totem.token is. */
+#define LINK_DELAY_MIN_MS 2500u
+
+/** libknet needs three pings for a link, by default a quarter of the token timeout apart. Peers
+ * wait for a new daemon for little more than the patience. */
+static cn_ns link_delay(const struct cn_conf *conf)
+{
+	uint32_t pings_ms = conf->totem.token_ms / 4 * 3;
+
+	return CN_MS(CN_MIN(CN_MAX(pings_ms, LINK_DELAY_MIN_MS), conf->detector.patience_ms));
+}
+
 void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_conf *dc)
 {
 	if (dc->incarnation == 0) {
@@ -48,6 +60,7 @@ void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_con
 	dc->short_patience_ns = CN_MS(conf->detector.short_patience_ms);
 	dc->patience_ns = CN_MS(conf->detector.patience_ms);
 	dc->token_ns = CN_MS(conf->detector.token_ms);
+	dc->link_delay_ns = link_delay(conf);
 	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;
 	dc->config_version = conf->totem.has_config_version ? conf->totem.config_version : 0;
 	_Static_assert(sizeof dc->digest == sizeof conf->detector.digest, "one for each group");

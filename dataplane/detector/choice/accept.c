@@ -336,7 +336,7 @@ void cn_accept_nodes(struct cn_detector *d)
 		accepted = d->choice;
 		refusals = REFUSE_LOSS;
 	}
-	if (cn_rival_is_among_members(d)) {
+	if (cn_rival_is_among_members(d) || cn_rejoin_refuses_all(&d->rejoin)) {
 		cn_node_set_keep(&accepted, &members);
 	}
 	for (uint32_t i = 0; i < d->n; i++) {

@@ -18,9 +18,14 @@
 /** All is forgotten after so many units without an offence. */
 #define MEMORY_UNITS 100u
 
+/** A patient ring takes a node back no sooner than Corosync's links come up. A node that returned
+ * sooner could content its sbd while it is being fenced. */
 static cn_ns unit(const struct cn_detector *d)
 {
-	return cn_ns_min(d->conf.token_ns, UNIT_MAX);
+	bool waits_for_links = cn_detector_is_patient(d) && !CN_MUTANT(held_too_briefly);
+
+	return CN_MAX(
+		cn_ns_min(d->conf.token_ns, UNIT_MAX), waits_for_links ? d->conf.link_delay_ns : 0);
 }
 
 static void clear(struct cn_hold_down *h)
@@ -69,9 +74,8 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 
 	h->contact_since = 0;
 	h->failed = false;
-	/* An operator can end a long hold-down by restarting the daemon. A patient ring has none,
-	 * and Pacemaker also fences a node whose daemon was stopped under it. */
-	if (clean && (!cn_detector_is_patient(d) || CN_MUTANT(stopped_not_held))) {
+	/* An operator can end a long hold-down by restarting the daemon. */
+	if (clean) {
 		clear(h);
 		return;
 	}
@@ -181,13 +185,9 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		rejoins_at_once(d, &d->node[idx])) {
 		return h->retry_at;
 	}
-	/* A patient ring stands in for Corosync, whose links take about one unit to come up. A node
-	 * that returned sooner could content its sbd while it is being fenced. Its users' watchdogs
-	 * allow for no longer hold-down. Nor may two sides without a provider stay apart for long,
-	 * since both have quorum. */
-	if (cn_detector_is_patient(d) && points != 0 && !CN_MUTANT(crashed_not_held)) {
-		points = DROPOUT_POINTS;
-	} else if (!d->conf.counts_votes && d->rule.quorate) {
+	/* Without a provider both sides have quorum, and must not stay apart for long. A patient
+	 * ring stands in for Corosync, whose users' watchdogs allow for no long hold-down. */
+	if ((!d->conf.counts_votes && d->rule.quorate) || cn_detector_is_patient(d)) {
 		points = CN_MIN(points, DROPOUT_POINTS);
 	}
 	if (points < DROPOUT_POINTS || !cn_detector_is_protected(d) ||

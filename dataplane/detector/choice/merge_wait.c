@@ -37,7 +37,7 @@ static bool is_main_ring(const struct cn_detector *d)
 void cn_merge_wait_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_merge_wait *w = &d->merge_wait;
-	bool pending = is_merge_pending(d, w->state != CN_MERGE_NONE);
+	bool pending = d->rejoin.awaited || is_merge_pending(d, w->state != CN_MERGE_NONE);
 
 	if (w->state == CN_MERGE_STARTING || (w->state == CN_MERGE_NONE && pending)) {
 		*w = (struct cn_merge_wait){

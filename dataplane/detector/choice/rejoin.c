@@ -1,41 +1,45 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The time for which a restarted daemon stays alone; see rejoin.h.
+ * The time for which a new daemon stays alone; see rejoin.h.
  */
 #include "dataplane/detector/choice/rejoin.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
-
-/** Corosync's links come up after two or three pings, each a quarter of its token timeout apart. */
-static cn_ns time_alone(const struct cn_detector *d)
-{
-	return d->conf.token_ns * 5 / 6;
-}
 
 /* A peer accepts only a node that hears it. If it has done so before we heard it, it means our
  * predecessor. */
-void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now)
+void cn_rejoin_note(struct cn_detector *d, uint32_t idx)
 {
-	struct cn_node_set members = cn_detector_members(d);
-
-	if (d->rejoin.until == 0 && cn_detector_is_patient(d) && cn_node_set_count(&members) == 1 &&
-		cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED) && !CN_MUTANT(rejoins_early)) {
-		d->rejoin = (struct cn_rejoin){
-			.ring_seq = d->node[idx].head.ring.seq, .until = now + time_alone(d)};
+	if (d->rejoin.ring_seq == 0 && cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED)) {
+		d->rejoin.ring_seq = d->node[idx].head.ring.seq;
 	}
 }
 
-/* Peers that have gone on without the predecessor must not be stopped for this daemon's sake. Nor
- * may a daemon wait that has quorum by itself, since its peers would have to give theirs up. */
+/* A daemon whose own votes are the only quorum does not wait, since its peers would have to give
+ * theirs up. Where both sides can have the votes, it waits and yields (rival.c). */
 void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 {
-	bool is_expected = false;
+	struct cn_rejoin *r = &d->rejoin;
+	bool refused = cn_rejoin_refuses_all(r);
 
-	for (uint32_t i = 0; i < d->n && now < d->rejoin.until; i++) {
-		is_expected |= i != d->me && d->node[i].head.ring.seq == d->rejoin.ring_seq;
+	if (!r->awaited) {
+		return;
 	}
-	d->rejoin.awaited =
-		is_expected && !d->rule.quorate && cn_detector_awaits(d, d->rejoin.until, now);
+	r->started_at = r->started_at != 0 ? r->started_at : now;
+	r->awaited = (!d->rule.quorate || d->rule.may_split || !d->conf.counts_votes) &&
+		     cn_detector_awaits(d, r->started_at + d->conf.link_delay_ns, now) &&
+		     !CN_MUTANT(rejoins_early);
+	r->expected = false;
+	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {
+		r->expected |= i != d->me && d->node[i].head.ring.seq == r->ring_seq;
+	}
+	if (refused != cn_rejoin_refuses_all(r)) {
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
+}
+
+bool cn_detector_stays_alone(const struct cn_detector *d)
+{
+	return d->rejoin.awaited && !CN_MUTANT(classic_merges_early);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A patient daemon that starts while its peers still wait for its crashed predecessor stays in a
- * ring of its own for a while, as Corosync does until its knet links are up.
+ * A patient daemon that starts stays in a ring of its own for the link delay, as Corosync does
+ * until its knet links are up. It cannot know whether it has restarted, so each start counts.
  *
  * Pacemaker needs that time. Its daemons take up to two seconds to notice the new daemon and to
  * join their groups again. If the ring merged before that, the DC would find a member without a
- * controller, and fence it. The peers hear the new daemon meanwhile, so they do not drop it.
+ * controller, and fence it. A node that was dropped, and returned sooner, could content its sbd
+ * while it is being fenced.
  */
 #ifndef CN_REJOIN_H
 #define CN_REJOIN_H
@@ -17,17 +18,25 @@
 
 struct cn_detector;
 
-/** All zero: no peer has taken this daemon for its predecessor. */
 struct cn_rejoin {
-	uint64_t ring_seq; /**< of the peers' ring that had the predecessor */
-	cn_ns until;
-	bool awaited; /**< this node proposes only itself */
+	uint64_t ring_seq; /**< of the peers' ring that has this daemon's predecessor; 0: none */
+	cn_ns started_at;
+	bool awaited;  /**< this node proposes only itself; once false, it stays so */
+	bool expected; /**< peers still have that ring */
 };
 
 /** The first heartbeat that this daemon has had from a node is in the matrix. @role owner */
-void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now);
+void cn_rejoin_note(struct cn_detector *d, uint32_t idx);
 
-/** Updates d->rejoin. O(n). @role owner */
+/** Updates d->rejoin, before the choice. O(n). @role owner */
 void cn_rejoin_judge(struct cn_detector *d, cn_ns now);
+
+/** Peers that have gone on without the predecessor must not stop for a daemon that stays alone, so
+ * it accepts nobody. Peers that still wait for the predecessor would drop a node that refused them.
+ * @return true if this node accepts nobody. @role owner */
+static inline bool cn_rejoin_refuses_all(const struct cn_rejoin *r)
+{
+	return r->awaited && !r->expected;
+}
 
 #endif

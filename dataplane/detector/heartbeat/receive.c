@@ -102,7 +102,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	node->has_crashed = false;
 	node->restarted_at = 0;
 	if (is_first) {
-		cn_rejoin_note(d, idx, now);
+		cn_rejoin_note(d, idx);
 	}
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
 		node->quorate_seq = m->head.ring.seq;
@@ -322,6 +322,9 @@ static bool on_classic_attempt(struct cn_detector *d, uint32_t idx, cn_ns now)
 		cn_listen_forget(d, idx);
 	}
 	set_kind(d, idx, CN_KIND_CLASSIC);
+	if (cn_detector_stays_alone(d)) {
+		return false;
+	}
 	if (has_classic_member(d)) {
 		return true; /* that member would try the node, and then wait for us */
 	}
@@ -360,6 +363,7 @@ bool cn_detector_admits(struct cn_detector *d, uint32_t id, bool ordered)
 				  : d->node[idx].member ||
 					    (d->node[idx].kind == CN_KIND_CLASSIC && !ordered);
 
+	admits &= id == d->conf.me || !cn_detector_stays_alone(d);
 	d->stats.kept_out += !admits;
 	return admits;
 }

@@ -513,6 +513,7 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 		.short_patience_ns = o->silence,
 		.patience_ns = patience_of(n),
 		.token_ns = o->silence,
+		.link_delay_ns = o->silence * 3 / 4,
 		.multicast = !o->unicast,
 		.counts_votes = o->counts_votes,
 		.votes = n->sim->votes != NULL ? n->sim->votes->weight[n->idx] : 1};

@@ -3,6 +3,7 @@
  * Q2 to Q11, the predicates on availability in runs with untidy faults; see untidy.h. They look at
  * the running nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
+#include "controlplane/engines/votequorum/vote_outlook.h"
 #include "dataplane/core/core_state.h"
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
@@ -241,7 +242,7 @@ static void check_rejoined(struct cn_untidy *u, uint32_t idx, bool was_quorate)
 }
 
 /** Q11. Corosync's links need two pings, which are a quarter of totem.token apart. A daemon that
- * has quorum by itself merges at once, for Q1's sake. */
+ * has the only quorum by itself merges at once, for Q1's sake. */
 static void check_returned(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
@@ -261,7 +262,7 @@ static void check_returned(struct cn_untidy *u, uint32_t idx)
 		}
 	}
 	if (v->members == 1ul << idx) {
-		own->quorate_alone = v->quorate;
+		own->quorate_alone = v->quorate && !cn_vote_may_split(&v->vote);
 	} else if (s->now >= own->returns_at + s->opt.silence / 2 || own->quorate_alone) {
 		own->returns_at = 0;
 	}
@@ -338,8 +339,8 @@ static void check_decided(struct cn_untidy *u, uint32_t idx, cn_ns step)
 {
 	const struct cn_sim *s = u->sim;
 	struct cn_untidy_node *node = &u->node[idx];
-	bool overdue =
-		s->node[idx]->up && !node->decided && s->now > u->begin && are_rows_current(s);
+	bool chooses = s->node[idx]->up && s->node[idx]->core->detector != NULL;
+	bool overdue = chooses && !node->decided && s->now > u->begin && are_rows_current(s);
 
 	node->undecided_for = overdue ? node->undecided_for + step : 0;
 	if (node->undecided_for > s->opt.patience + 2 * s->opt.interval) {

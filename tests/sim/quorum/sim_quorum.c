@@ -38,6 +38,9 @@ bool __wrap_cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 {
 	struct cn_park_packet m;
 
+	if (c->detector == NULL) { /* Corosync, whose packets no play filters */
+		return __real_cn_detect_receive(c, f);
+	}
 	/* Release 0.4.0 would take it for news of the token. */
 	cn_assert(!cn_sim_mask_has(run.sim->opt.release_040, c->conf.detector.me - 1) ||
 		  cn_park_wire_decode(f->data, f->len, &m) != CN_OK ||

@@ -324,12 +324,12 @@ static void play_lasting(struct cn_untidy *u)
 	}
 }
 
-/** Corosync's patience holds a node down for one unit after any loss, the short one not yet. */
-static cn_ns hold_after_reboot(const struct cn_untidy *u)
+/** @return for how long a new daemon stays alone at most, as the manual gives it */
+static cn_ns time_alone(const struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 
-	return o->patience > o->silence ? cn_ns_min(o->silence, HOLD_DOWN_MAX / 16) : 0;
+	return o->patience > o->silence ? o->silence * 3 / 4 : 0;
 }
 
 static void play_outages(struct cn_untidy *u)
@@ -345,7 +345,7 @@ static void play_outages(struct cn_untidy *u)
 		}
 		if (!is_switch) {
 			power_cycle(u, u->culprit, length);
-			u->whole_within = hold_after_reboot(u) + 5 * u->sim->opt.interval;
+			u->whole_within = time_alone(u) + 5 * u->sim->opt.interval;
 		}
 		pass(u, length + u->sim->opt.plane_delay + 1);
 		if (!is_switch) { /* a slow start: the others choose the node before it has a ring

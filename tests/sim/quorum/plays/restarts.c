@@ -45,38 +45,80 @@ static void play_restart_beside_crash(struct cn_untidy *u)
 	expect_quorum(u, 1u << NODE_1 | 1u << NODE_3);
 }
 
-/** Node 3 crashes again whenever it is about to rejoin. The others must not wait for ever. */
+/** Node 3 crashes again whenever it is about to rejoin. The others do not wait for their
+ * consensus timeout. */
 static void play_crashes_before_rejoining(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 	const uint64_t before = u->votes.voter[NODE_1].ring_seq;
 
 	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2;
-	for (cn_ns until = u->sim->now + o->patience + o->silence / 2; u->sim->now < until;) {
+	for (cn_ns until = u->sim->now + o->patience + o->silence / 4; u->sim->now < until;) {
 		cn_untidy_kill(u, NODE_3, o->interval);
-		pass(u, o->silence / 2);
+		pass(u, o->silence / 4);
 	}
 	if (u->votes.voter[NODE_1].ring_seq == before) {
 		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 1 still waits for a ring");
 	}
 }
 
-/** The others have dropped node 3, whose daemon starts now. They take it in no sooner than Corosync
- * could. */
+/** The others have dropped the last node, which returns now. They take it in no sooner than
+ * Corosync could. */
 static void expect_slow_return(struct cn_untidy *u)
 {
-	pass(u, cn_ns_min(u->sim->opt.silence, CN_SEC(3)) / 2);
+	pass(u, u->sim->opt.silence / 2);
 	if (u->votes.voter[NODE_1].members == all_nodes(u)) {
-		cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE, "node 3 is taken in too soon");
+		cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE, "a node is taken in too soon");
 	}
 	expect_ring(u, u->sim->opt.silence);
 }
 
 static void play_late_restart(struct cn_untidy *u)
 {
-	cn_untidy_kill(u, NODE_3, u->sim->opt.patience * 5 / 4);
+	cn_untidy_kill(u, u->sim->opt.n_nodes - 1, u->sim->opt.patience * 5 / 4);
 	pass(u, u->sim->opt.patience * 5 / 4);
 	expect_slow_return(u);
+}
+
+static void play_late_return(struct cn_untidy *u)
+{
+	isolate(u, NODE_3, u->sim->opt.patience * 3 / 2);
+	pass(u, u->sim->opt.patience * 3 / 2);
+	expect_slow_return(u);
+}
+
+/** The new daemon has the votes by itself, and a later ring than the node that runs on. */
+static void play_restart_with_quorum(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->votes.conf.wait_for_all = false;
+	u->together = u->keepers = 1u << NODE_1;
+	cn_untidy_restart(u, NODE_2, o->silence / 2, true);
+	pass(u, 2 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+static void play_restart_beside_corosync(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cn_untidy_restart(u, NODE_3, o->silence / 4, true);
+	pass(u, 2 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+static void one_corosync(struct cn_sim_options *o)
+{
+	patient(o);
+	o->silent = 1u << NODE_1;
+}
+
+static void two_corosyncs(struct cn_sim_options *o)
+{
+	patient(o);
+	o->silent = 1u << NODE_1 | 1u << NODE_2;
 }
 
 /** A clean stop costs no patience. */
@@ -166,6 +208,13 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(saved_guest, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_restart, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(clean_restart, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(late_restart, 2, CN_UNTIDY_TWO_NODE, patient),
+	CN_PLAY(late_restart, 2, CN_UNTIDY_DEVICE, patient),
+	CN_PLAY(late_return, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TWO_NODE, patient),
+	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TIE_HIGHEST, patient),
+	CN_PLAY(restart_beside_corosync, 3, CN_UNTIDY_MAJORITY, one_corosync),
+	CN_PLAY(restart_beside_corosync, 3, CN_UNTIDY_MAJORITY, two_corosyncs),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

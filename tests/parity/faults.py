@@ -142,13 +142,13 @@ def crash(node):
     return lambda hosts: hosts.kill(node)
 
 
-def restart(node, seconds):
+def restart(node, seconds, number=signal.SIGKILL):
     """The daemon alone is killed, and is started again.
 
     seconds: None leaves that to the stock units. corosync-qdevice fails without its daemon, systemd
     restarts it after 0.1 s, and its unit requires the daemon."""
     def fault(hosts):
-        hosts.crash(node)
+        hosts.crash(node, number)
         if seconds is None:
             device = hosts.newest[node, "device"]
             hosts.wait(lambda: device.poll() is not None, "the device outlives its daemon")
@@ -158,30 +158,42 @@ def restart(node, seconds):
     return fault
 
 
-def restart_and_wait(node, seconds):
+def restart_and_wait(node, seconds, number=signal.SIGKILL):
     """As restart(), and then waits until sbd's fence has taken effect."""
     def fault(hosts):
-        restart(node, seconds)(hosts)
+        restart(node, seconds, number)(hosts)
         hosts.sleep(LONG)  # with the aftermath, beyond stonith-watchdog-timeout
     return fault
 
 
-def restart_under_pacemaker(of_dc, seconds):
+def restart_of_newcomer(node, seconds):
+    """As restart(), on a node whose Pacemaker starts last, so that it is not the DC."""
+    def fault(hosts):
+        hosts.start_application(node)
+        hosts.wait(lambda: hosts.works(node, 0), f"node {node} does not come online")
+        expect(hosts.coordinator() != node, f"node {node} is the DC")
+        restart_and_wait(node, seconds)(hosts)
+    return fault
+
+
+def restart_under_pacemaker(of_dc, seconds, number=signal.SIGKILL):
     """As restart(), on the DC's node or on another, after the resource has moved there."""
     def fault(hosts):
         dc = hosts.coordinator()
         node = dc if of_dc else max(set(hosts.nodes) - {dc})
         hosts.move_resource(node)
-        restart_and_wait(node, seconds)(hosts)
+        restart_and_wait(node, seconds, number)(hosts)
     return fault
 
 
-def restarts_under_pacemaker(times=RESTARTS):
+def restarts_under_pacemaker(times=RESTARTS, number=signal.SIGKILL):
     """Yields the words for each such fault, and the fault."""
+    ends = "crashes" if number == signal.SIGKILL else "is stopped"
     for whose, of_dc in (("the DC's daemon", True), ("another daemon", False)):
         for seconds in times:
             when = "by the units" if seconds is None else f"after {seconds} s"
-            yield f"{whose} crashes, and restarts {when}", restart_under_pacemaker(of_dc, seconds)
+            yield (f"{whose} {ends}, and restarts {when}",
+                   restart_under_pacemaker(of_dc, seconds, number))
 
 
 def crash_loop(node, times=6, delay=10):

@@ -46,13 +46,14 @@ class Hosts:
 
     def __init__(self, daemon, build, n_nodes, quorum="", totem=(), releases=()):
         """quorum: the lines of that section, besides the provider. totem: more keys of that one.
-        releases: {node: the installed release that it runs in the place of the daemon}."""
+        releases: {node: the installed release that it runs instead, or None for Corosync}."""
         self.witness, self.has_device = f"{build}/tests/parity/witness", "device" in quorum
         self.nodes = tuple(range(1, n_nodes + 1))
         places = self.nodes + (ARBITER,) * self.has_device
         kinds = dict.fromkeys(places, netns.Corosync() if daemon == "Corosync"
                               else as_corosync(netns.Coronet.of_build(build)))
-        kinds |= {node: as_corosync(tree.kind()) for node, tree in dict(releases).items()}
+        kinds |= {node: as_corosync(tree.kind()) if tree else netns.Corosync()
+                  for node, tree in dict(releases).items()}
         self.machines = machines.Machines(kinds, self.own, transport=netns.Knet())
         self.cluster, self.quorum, self.totem = self.machines.cluster, quorum, dict(totem)
         self.running, self.killed, self.fenced, self.rebooted = set(), set(), set(), set()
@@ -174,11 +175,11 @@ class Hosts:
         self.end_programs(node, number)
         self._note(node, "ended")
 
-    def crash(self, node):
-        """Kills the daemon alone. Its programs find out by themselves."""
+    def crash(self, node, number=signal.SIGKILL):
+        """Ends the daemon alone. Its programs find out by themselves."""
         self.crashed.add(node)
         self.running.discard(node)
-        self.newest[node, "daemon"].kill()
+        self.newest[node, "daemon"].send_signal(number)
         for name in ("daemon", "witness"):
             self.newest[node, name].wait(PATIENCE)
         self._note(node, "ended")

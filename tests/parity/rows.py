@@ -50,7 +50,7 @@ class Row:
     hosts: type = Hosts
     totem: dict = dataclasses.field(default_factory=dict)  # more keys, for both daemons
     reference: str = "Corosync"  # or the version of a release
-    not_upgraded: tuple = ()  # nodes that run that release in Coronet's play too
+    not_upgraded: tuple = ()  # nodes that run the reference in Coronet's play too
     late: tuple = ()  # nodes whose application the fault starts
     shows: str = ""  # a harm that both daemons must have, or the fault or its measure is broken
     # Nodes that no working ring can keep, and that are told so. Corosync may drop and tell fewer,
@@ -77,8 +77,9 @@ def _stalls(path, row):
 def _play(args, row, daemon):
     shutil.rmtree(args.keep, ignore_errors=True)
     old = range(1, row.nodes + 1) if daemon in release.RELEASES else row.not_upgraded
+    tree = release.beside(args, row.reference).old if row.reference in release.RELEASES else None
     hosts = row.hosts(daemon, args.build, row.nodes, row.quorum, row.totem,
-                      {node: release.beside(args, row.reference).old for node in old})
+                      dict.fromkeys(old, tree))
     try:
         with _stalls(pathlib.Path(args.keep, "stalls.json"), row):
             hosts.boot(row.late)
@@ -123,7 +124,9 @@ def _judge(args, row, ahead, start):
         # Coronet's first, so that a failed play of the reference hides nothing Unsafe.
         coronet = _figures(plays[1].result(), "Coronet")
         text = f"Coronet: {harms.describe(coronet)}"
-        checks.expect_safe(row.not_upgraded or not coronet.get("ran twice"), f"{TWICE}. {text}")
+        # Where the reference has that harm by itself, Coronet is only compared with it.
+        is_compared = row.shows == "ran twice" or (row.not_upgraded and row.reference != "Corosync")
+        checks.expect_safe(is_compared or not coronet.get("ran twice"), f"{TWICE}. {text}")
         reference = _figures(plays[0].result(), row.reference)
         text += f"; {row.reference}: {harms.describe(reference)}"
         worse = harms.worse(coronet, reference | {harm: max(reference[harm], row.must_drop)

@@ -3,7 +3,8 @@
 """Debian's Pacemaker fences no more nodes on Coronet than on Corosync, and keeps its resource.
 
 --full has pauses, outages and a crash, also with two_node, auto_tie_breaker and the device;
-crashes with a restart after 0 to 12 s; and a start on a node that is held down.
+crashes with a restart after 0 to 12 s, also beside Corosync; and a start on a node that is held
+down.
 """
 
 import functools
@@ -39,6 +40,16 @@ def table():
     for case, fault in faults.restarts_under_pacemaker((None, 2, 5, 12)):
         yield Row(f"Pacemaker, device: {case}", fault, 2, device("ffsplit"),
                   short=case == "another daemon crashes, and restarts by the units")
+    for name, n, quorum, totem in (
+            ("two_node", 2, "two_node: 1", {}), ("token 1000", 3, "", {"token": 1000}),
+            ("quorum alone", 2, "two_node: 1\nwait_for_all: 0", {})):
+        for case, fault in faults.restarts_under_pacemaker((1,)):
+            yield Row(f"Pacemaker, {name}: {case}", fault, n, quorum, totem=totem)
+    for old in ((1, 2), (1,)):
+        for seconds in (1, 2, 4):
+            yield Row(f"Pacemaker, Corosync on {' and '.join(map(str, old))}: node 3 crashes for "
+                      f"{seconds} s", faults.restart_of_newcomer(3, seconds), not_upgraded=old,
+                      late=(3,))
 
 
 if __name__ == "__main__":

@@ -6,8 +6,10 @@ The stages of an upgrade are compared with the release alone.
 
 The resource takes a minute to stop. --full has no-quorum-policy stop and suicide: a short outage,
 and cuts in steps of 0 to 9 s on three and five nodes. It has crashes with a restart after 0 to
-12 s, also with a slow watchdog and with a quorum device.
+12 s, also with a slow watchdog and with a quorum device, and a clean stop with a restart.
 """
+
+import signal
 
 import harness  # noqa: F401
 import faults
@@ -45,10 +47,15 @@ def table():
     for case, fault in faults.restarts_under_pacemaker((2, 4, 12)):
         yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow,
                   short=case == "another daemon crashes, and restarts after 2 s")
-    for case, fault in faults.restarts_under_pacemaker((None,)):
+    for case, fault in faults.restarts_under_pacemaker((None, 7, 10, 12)):
         # sbd trusts no device that may take longer than the watchdog.
         yield Row(f"slow watchdog, device: {case}", fault, 2,
                   device("ffsplit", "timeout: 4000\nsync_timeout: 8000\n"), hosts=sbd.Slow)
+    # The node is fenced at once, and is back before its watchdog fires. That is sbd's gap on both.
+    for case, fault in faults.restarts_under_pacemaker((0,), signal.SIGTERM):
+        yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow, shows="ran twice")
+    yield Row("stop, 4 nodes: a path breaks that the token does not take",
+              faults.broken_paths((1, 3)), 4, hosts=sbd.Sbd)
     # Each release with a step that ends shortly before its patience.
     for version, step in (("0.4.0", 2.5), ("0.5.0", 7.5)):
         for old in STAGES:

@@ -116,6 +116,7 @@ coronet replica dump --after 1-0000000000000000 {dir}/replica
 coronet replica mirror --once --assume-synced --group book --timeout 1 --cleartext :1 {dir}/mirror
 coronet replica dump :1 --follow --cert {dir}/absent --private-key {dir}/absent --ca {dir}/absent
 """.strip().splitlines()
+SINCE_0_6_0 = ["coronet init --mtu 9000 --config {dir}/m.conf --key {dir}/m.key 10.77.0.1"]
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -168,6 +169,7 @@ def commands(args):
     lines += SINCE_0_3_0 if args.old.name in release.since("0.3.0") else []
     lines += SINCE_0_4_0 if args.old.name in release.since("0.4.0") else []
     lines += SINCE_0_5_0 if args.old.name in release.since("0.5.0") else []
+    lines += SINCE_0_6_0 if args.old.name in release.since("0.6.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

@@ -487,6 +487,7 @@ static void rx_park(struct cn_node *n, const uint8_t *data, uint32_t len)
  * deliveries each token reached the ordering core. */
 enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f, cn_ns now)
 {
+	static uint8_t flat[CN_WIRE_MCAST_MAX];
 	uint8_t handover[CN_PARK_WIRE_BYTES(0)];
 	struct cn_token tok;
 
@@ -502,8 +503,10 @@ enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f,
 	}
 	if (running != NULL && handover_in(f, handover) == running->id) {
 		rx_park(running, handover, sizeof handover);
-	} else if (running != NULL && f->next == NULL) {
-		rx_park(running, f->data, f->len);
+	} else if (running != NULL && cn_packet_classify(f->data, f->len) == CN_CLASS_PARK &&
+		   f->total <= sizeof flat) {
+		cn_frame_copy(f, 0, flat, f->total); /* a long offer may come in pieces */
+		rx_park(running, flat, f->total);
 	}
 	return __real_cn_totem_on_frame(t, f, now);
 }

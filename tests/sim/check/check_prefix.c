@@ -65,6 +65,17 @@ static void pass(struct walk *w, uint32_t pos, uint32_t cnt, uint32_t rec)
 	w->hole = true;
 }
 
+/** The walk goes on to a later frame. Of those in between nothing has been delivered. */
+static void advance(struct walk *w, uint32_t pos, uint32_t rec)
+{
+	pass(w, w->pos, w->cnt, rec);
+	for (uint32_t k = w->pos + 1; k < pos; k++) {
+		pass(w, k, 0, rec);
+	}
+	w->pos = pos;
+	w->cnt = 0;
+}
+
 /** Is it an offer that is delivered last, in a transitional configuration with its sender? */
 static bool is_open_offer(const struct walk *w, const struct cn_span_dlv *d)
 {
@@ -84,7 +95,10 @@ static bool step_unnumbered(struct walk *w, const struct cn_span_dlv *d, uint32_
 	if (!m->sent_as_offer || (f != NULL && f->offered_by == m->sender)) {
 		return false;
 	}
-	if (!is_open_offer(w, d) || pos != w->pos + 1 || w->hole || m->frame != d->seq) {
+	if (pos > w->pos && pos <= w->f->at.n) {
+		advance(w, pos, d->rec);
+	}
+	if (!is_open_offer(w, d) || pos != w->pos || w->cnt != 0 || w->hole || m->frame != d->seq) {
 		cn_check_fail(w->ret, "X12", d->rec,
 			"node %u delivers message %u, which no holder has numbered, out of place",
 			w->node, d->msg);
@@ -121,12 +135,7 @@ static void step(struct walk *w, const struct cn_span_dlv *d)
 		return;
 	}
 	if (pos != w->pos) {
-		pass(w, w->pos, w->cnt, d->rec);
-		for (uint32_t k = w->pos + 1; k < pos; k++) {
-			pass(w, k, 0, d->rec);
-		}
-		w->pos = pos;
-		w->cnt = 0;
+		advance(w, pos, d->rec);
 	}
 	w->cnt++;
 	w->ret->past_hole += w->hole;

@@ -94,31 +94,46 @@ static const char *reason(const struct cn_conf_diags *d, int rc)
 /**
  * Refuses a file that removes members which could have quorum by themselves. They would go on with
  * the old votes, and this node with the new ones, so both sides would have quorum for good.
+ *
+ * The old votes hold until the removed members have left. So it also refuses a file whose other
+ * members would lose quorum at that moment.
  */
 static int refuse_split(struct cn_reload *c, struct cn_conf_reload *r, struct cn_conf_diags *d)
 {
 	const struct cn_conf *old = c->conf.conf;
 	uint32_t least = cn_map_u32(c->conf.keys, CN_KEY_LEAST_VOTES, 0);
+	uint32_t needed = cn_map_u32(c->conf.keys, CN_KEY_NEEDED_VOTES, 0);
 	uint32_t first = 0;
 	uint32_t n = 0;
-	uint64_t votes = 0;
+	uint64_t removed = 0;
+	uint64_t staying = cn_map_u32(c->conf.keys, CN_KEY_DEVICE_VOTES, 0);
 
 	for (size_t i = 0; least != 0 && i < old->n_nodes; i++) {
 		uint32_t id = old->nodes[i].nodeid;
 
-		if (cn_conf_find_node(&r->conf, id) == NULL &&
-			c->conf.ops->is_member(c->conf.env, id)) {
+		if (!c->conf.ops->is_member(c->conf.env, id)) {
+			continue;
+		}
+		if (cn_conf_find_node(&r->conf, id) == NULL) {
 			first = n++ == 0 ? id : first;
-			votes += old->nodes[i].quorum_votes;
+			removed += old->nodes[i].quorum_votes;
+		} else {
+			staying += old->nodes[i].quorum_votes;
 		}
 	}
-	if (least == 0 || votes < least) {
+	if (n != 0 && removed >= least) {
+		cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0,
+			"the running nodes that this file removes could have a quorum of their "
+			"own: stop node %u%s first",
+			first, n > 1 ? " and the other removed nodes" : "");
+	} else if (n != 0 && staying < needed) {
+		cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0,
+			"the nodes that stay would lack quorum while the removed ones leave: stop "
+			"those, or remove node %u by a reload of its own after the stopped nodes",
+			first);
+	} else {
 		return 0;
 	}
-	cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0,
-		"the running nodes that this file removes could have a quorum of their own: stop "
-		"node %u%s first",
-		first, n > 1 ? " and the other removed nodes" : "");
 	cn_conf_reload_fini(r);
 	return -EINVAL;
 }

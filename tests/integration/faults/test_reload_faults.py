@@ -109,6 +109,25 @@ def would_split(args, n, kept, edited, caller=1):
     return "refused until they are stopped"
 
 
+def would_lose_quorum(args):
+    """One of four nodes is stopped, and the file removes it and a running one. The other two would
+    lack quorum by the old votes as soon as that node has left."""
+    with formed(args, 4, "knet", {"token": 1000}) as c:
+        c.stop(3)
+        c.wait_ring([1, 2, 4])
+        c.write((1, 2, 4), listed=(1, 2))
+        expect(not c.reload(1), "reloaded although the nodes that stay would lose quorum")
+        c.wait_log(1, "remove node 4 by a reload of its own")
+        c.write((1, 2, 4), listed=(1, 2, 4))
+        expect(c.reload(1), f"refused:\n{c.log_text(1)}")
+        c.wait_expected(3, 1, 2, 4)
+        c.write((1, 2, 4), listed=(1, 2))
+        expect(c.reload(1), f"refused:\n{c.log_text(1)}")
+        c.wait_ring([1, 2])
+        c.wait_expected(2, 1, 2)
+    return "refused, and done in two steps"
+
+
 def would_split_unchecked(args):
     """A ring with Corosync has no pre-check, so the node refuses its file by itself."""
     try:
@@ -190,6 +209,7 @@ def main():
         ("would split, five to two", lambda a: would_split(a, 5, 2, (1, 2, 3, 4, 5))),
         ("would split, by one file", lambda a: would_split(a, 3, 1, (1,), caller=2)),
         ("would split, beside Corosync", would_split_unchecked),
+        ("would lose quorum", would_lose_quorum),
         ("switched off, one of three", lambda a: switched_off(a, 3)),
         ("switched off, one of two", lambda a: switched_off(a, 2)),
         ("cut off for a while", lambda a: interrupted(a, False)),

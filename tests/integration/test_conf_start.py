@@ -243,6 +243,7 @@ def piped_key(args):
     host.write(totem={**totem, "keyfile": key})
     expect(host.run(*host.argv, "-t")[0] == 0, "-t refuses the pipe")
     with host.daemon():
+        vsrun.wait_for(lambda: "ready to provide service" in host.logged(), 60, host.logged)
         expect(host.run("corosync-cfgtool", "-R")[0] == 0, "a reload fails")
         os.mkfifo(f"{host.dir}/unwritten")
         host.write(totem={**totem, "keyfile": f"{host.dir}/unwritten"})

@@ -75,11 +75,15 @@ static void await_leases(struct cn_memb *m)
  * have heard those by chance. If we took its list over, the sound nodes would give each other up.
  * The detector leaves out one end of that path instead, or our own timeout gives the sender up.
  *
+ * A member is believed about a node that wants to join. Otherwise that node could take its place.
+ *
  * A node in COMMIT sends no JOIN for a token timeout, so it counts as heard for that long.
  */
 static bool is_disputed(const struct cn_memb *m)
 {
 	cn_ns lately = m->conf.totem.token_ns + 2 * cn_proposed_join_interval(m);
+	bool from_member =
+		cn_proc_set_has(&m->memb, m->in.join.system_from) && !CN_MUTANT(joiner_believed);
 	bool accuses = false;
 	bool spares = false;
 
@@ -89,7 +93,8 @@ static bool is_disputed(const struct cn_memb *m)
 				(m->joined_at[i] != 0 && m->now < m->joined_at[i] + lately);
 
 		if (id != m->in.join.system_from && !cn_proc_set_has(&m->failed, id)) {
-			accuses |= cn_proc_set_has(&m->in.failed, id) && is_heard;
+			accuses |= cn_proc_set_has(&m->in.failed, id) && is_heard &&
+				   (!from_member || cn_proc_set_has(&m->memb, id));
 			spares |= !cn_proc_set_has(&m->in.failed, id);
 		}
 	}

@@ -100,6 +100,7 @@ MUTANTS = {
     "classic_merges_early": "Q11",
     "newcomer_prevails": "Q2",
     "deaf_node_believed": "Q2",
+    "joiner_believed": "Q8",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

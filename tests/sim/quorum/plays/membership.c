@@ -169,6 +169,17 @@ static void play_deaf_accuser(struct cn_untidy *u)
 	expect_quorum(u, u->keepers);
 }
 
+/** Node 4 starts, and none of its JOINs reaches node 1. The members stay together. */
+static void play_unheard_joiner(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u) & ~(1u << NODE_4);
+	cn_untidy_stop(u, NODE_4, o->silence);
+	cn_untidy_filter(u, NODE_4, NODE_1, CN_FILTER_JOINS, 4 * (o->token + o->consensus));
+	pass(u, 4 * (o->token + o->consensus));
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_DEVICE, miss_frames_soon),
@@ -183,6 +194,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(missed_recovery, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
 	CN_PLAY(shared_loss, 5, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(deaf_accuser, 4, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(unheard_joiner, 4, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_membership = {plays, CN_ARRAY_LEN(plays)};

@@ -39,16 +39,37 @@ void cn_detector_setup_start(const struct cn_conf *conf, struct cn_map *keys, bo
 	cn_detector_setup_update(conf, ret);
 }
 
-/** Pacemaker's daemons need two seconds to find a new daemon, however short totem.token is. */
+/** Pacemaker's daemons need two seconds to find a new daemon, however soon the links are up. */
 #define LINK_DELAY_MIN_MS 2500u
 
-/** libknet needs three pings for a link, by default a quarter of the token timeout apart. Peers
- * wait for a new daemon for little more than the patience. */
+/** Half of Pacemaker's dc-deadtime, after which a node that is alone elects itself. */
+#define LINK_DELAY_MAX_MS 10000u
+
+/** libknet needs one ping more than `knet_pong_count` for a link. Other transports have no pings.
+ * @return the time until the first link is up [ms] */
+static uint64_t pings_ms(const struct cn_conf *conf)
+{
+	uint64_t first = 0;
+
+	for (uint32_t i = 0; i < CN_CONF_LINKS && conf->totem.transport == CN_CONF_KNET; i++) {
+		const struct cn_conf_link *l = &conf->link[i];
+		uint64_t ms = ((uint64_t)l->knet_pong_count + 1) * l->knet_ping_interval_ms;
+
+		first = l->has_addresses && (first == 0 || ms < first) ? ms : first;
+	}
+	return first;
+}
+
+/** Corosync gives a node up after its token and consensus timeouts, even if its new daemon runs. A
+ * quarter of that time is left for the restart, or each restart would cost the node its place. */
 static cn_ns link_delay(const struct cn_conf *conf)
 {
-	uint32_t pings_ms = conf->totem.token_ms / 4 * 3;
+	uint64_t kept_ms = (uint64_t)conf->totem.silence_ms + conf->totem.consensus_ms;
+	uint64_t most_ms = CN_MIN(kept_ms * 3 / 4, (uint64_t)LINK_DELAY_MAX_MS);
+	uint64_t ms = pings_ms(conf);
 
-	return CN_MS(CN_MIN(CN_MAX(pings_ms, LINK_DELAY_MIN_MS), conf->detector.patience_ms));
+	ms = CN_MAX(ms, (uint64_t)LINK_DELAY_MIN_MS);
+	return CN_MS(CN_MIN(ms, most_ms));
 }
 
 void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_conf *dc)

@@ -1,12 +1,13 @@
 # Builds the data plane and its transport from a configuration, and sets the process up.
-# Unit tests compile the three named files with fakes.
+# Unit tests compile the four named files with fakes.
+detector_setup_src = files('detector_setup.c')
 realtime_src = files('realtime.c')
 systemd_notify_src = files('systemd_notify.c')
 transport_setup_src = files('transport_setup.c')
 setup_deps = [dep_config, dep_core, dep_engine_runtime, dep_ipc_server, dep_loader, dep_log,
   dep_rings, dep_sync, dep_threads]
 setup_lib = static_library('setup',
-  'core_ops.c', 'cpg_setup.c', 'dataplane_setup.c', 'detector_setup.c', realtime_src,
+  'core_ops.c', 'cpg_setup.c', 'dataplane_setup.c', detector_setup_src, realtime_src,
   systemd_notify_src, transport_setup_src,
   include_directories: root_inc,
   dependencies: setup_deps)

@@ -35,6 +35,8 @@ test('host_log', executable('test_log', 'test_log.c',
   dependencies: [dep_unit, dep_log]), suite: 'unit')
 test('host_uplink', executable('test_uplink', 'test_uplink.c',
   transport_setup_src, dependencies: [dep_unit, dep_config, dep_log]), suite: 'unit')
+test('host_detector_setup', executable('test_detector_setup', 'test_detector_setup.c',
+  detector_setup_src, dependencies: [dep_unit, dep_cmap, dep_config, dep_fake_host]), suite: 'unit')
 test('host_notify', executable('test_notify', 'test_notify.c',
   systemd_notify_src, dependencies: dep_unit), suite: 'unit')
 # Its resolver, planes and log are the test's.

@@ -108,6 +108,8 @@
 	X(newcomer_prevails, "a ring yields to a new daemon that has quorum alone") \
 	X(deaf_node_believed, "nodes give up a node that they hear, on the word of a deaf one") \
 	X(joiner_believed, "a member that gives up a joining node is given up for that") \
+	X(newcomer_outvotes, "a new daemon that yields ends its rival's lease before they merge") \
+	X(newcomers_flap, "two new daemons yield to each other again and again") \
 	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \

@@ -101,6 +101,8 @@ MUTANTS = {
     "newcomer_prevails": "Q2",
     "deaf_node_believed": "Q2",
     "joiner_believed": "Q8",
+    "newcomer_outvotes": "Q2",
+    "newcomers_flap": "Q6",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

@@ -401,11 +401,11 @@ bool cn_lease_is_left_behind(const struct cn_detector_node *node)
  * OUTVOTING. Once a ring of ours has had quorum without a peer whose quorum is from an earlier
  * ring, we renew that peer's lease no more. We may have formed our ring without waiting, as after a
  * restart. Our heartbeats would then keep the old quorum alive beside ours. A new daemon that
- * yields while it stays alone reports no quorum, and so outvotes nobody.
+ * yields reports no quorum, and so outvotes nobody until it has merged or stopped yielding.
  */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	if (d->rejoin.awaited && d->node[d->me].head.suspended) {
+	if (d->rejoin.is_new && d->node[d->me].head.suspended) {
 		return false;
 	}
 	if (cn_lease_is_left_behind(node)) {

@@ -7,13 +7,35 @@
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/mutant.h"
 
+/** Is the peer's ring ending, and its quorum with it unless another node backs it? A peer of
+ * release 0.6.0 that needs our predecessor's vote forgets that daemon at our first heartbeat. It
+ * would lose its quorum within half an interval if we refused it. */
+static bool needs_backing(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_heartbeat_head *head = &d->node[idx].head;
+	uint64_t votes = (uint64_t)head->choice_votes +
+			 cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE);
+
+	return head->reports_quorum && !cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE) &&
+	       votes < head->needed;
+}
+
 /* A peer accepts only a node that hears it. If it has done so before we heard it, it means our
  * predecessor. */
 void cn_rejoin_note(struct cn_detector *d, uint32_t idx)
 {
-	if (d->rejoin.ring_seq == 0 && cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED)) {
+	if (d->rejoin.ring_seq == 0 &&
+		(cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED) || needs_backing(d, idx))) {
 		d->rejoin.ring_seq = d->node[idx].head.ring.seq;
 	}
+}
+
+static bool still_yields_alone(const struct cn_detector *d)
+{
+	struct cn_node_set members = cn_detector_members(d);
+
+	return d->node[d->me].head.suspended && cn_node_set_count(&members) == 1 &&
+	       !CN_MUTANT(newcomer_outvotes);
 }
 
 /* A daemon whose own votes are the only quorum does not wait, since its peers would have to give
@@ -23,6 +45,7 @@ void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 	struct cn_rejoin *r = &d->rejoin;
 	bool refused = cn_rejoin_refuses_all(r);
 
+	r->is_new = r->awaited || (r->is_new && still_yields_alone(d));
 	if (!r->awaited) {
 		return;
 	}

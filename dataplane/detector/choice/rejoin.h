@@ -23,6 +23,7 @@ struct cn_rejoin {
 	cn_ns started_at;
 	bool awaited;  /**< this node proposes only itself; once false, it stays so */
 	bool expected; /**< peers still have that ring */
+	bool is_new;   /**< it is awaited, or has been alone and suspended ever since */
 };
 
 /** The first heartbeat that this daemon has had from a node is in the matrix. @role owner */

@@ -132,6 +132,10 @@ static bool weigh_rivals(struct cn_detector *d, cn_ns now)
 	if (head->suspended && d->rule.quorate && d->rule.may_split && !cn_detector_is_counted(d)) {
 		return true; /* clients still have the view that has yielded */
 	}
+	/* Two new daemons that have yielded to each other would both claim again, without end. */
+	if (head->suspended && d->rejoin.awaited && !CN_MUTANT(newcomers_flap)) {
+		return true;
+	}
 	/* A daemon that stays alone has the later ring, but its rival runs the resources. */
 	ring.claims &= !d->rejoin.awaited || CN_MUTANT(newcomer_prevails);
 	return ring.claims ? rival == CN_RIVAL_PREVAILS && !CN_MUTANT(never_yields)

@@ -534,6 +534,47 @@ static void a_node_that_hears_that_it_has_failed_is_not_waited_for(void **state)
 	assert_in_range(wait_for_failed_node(true), 0, CN_MS(200));
 }
 
+/** Node 1 starts with Corosync's patience, and gets the first answer of node 2, which has forgotten
+ * the old daemon as release 0.6.0 does. @return true if node 1 accepts node 2 */
+static bool newcomer_accepts(uint16_t flags, uint32_t choice_votes, bool reports_quorum)
+{
+	static struct cn_heartbeat m;
+	struct cn_detector_conf conf;
+	uint8_t bytes[CN_HEARTBEAT_MAX];
+
+	start(1, 3);
+	conf = node[1]->conf;
+	conf.patience_ns = CN_MS(6900);
+	conf.link_delay_ns = CN_MS(2500);
+	cn_detector_init(memset(node[1], 0, cn_detector_size()), &conf, send_packet, &ids[0]);
+	cn_detector_nodes(node[1], ids, 3);
+	m = (struct cn_heartbeat){.head = {.nodeid = 2,
+					  .incarnation = 1,
+					  .flags = flags | CN_HEARTBEAT_TRAILER,
+					  .votes = 1,
+					  .choice_votes = choice_votes,
+					  .ring = {1, 8},
+					  .quorum_seq = 8,
+					  .needed = 2,
+					  .reports_quorum = reports_quorum},
+		.n = 1,
+		.node = {1},
+		.path = {{.flags = CN_PATH_UNICAST | CN_PATH_HEARD}}};
+	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes), now);
+	pass(CN_MS(10));
+	assert_true(cn_detector_stays_alone(node[1]));
+	return cn_detector_says(node[1], 0, 1, CN_PATH_ACCEPTED);
+}
+
+static void a_new_daemon_accepts_only_a_peer_whose_quorum_needs_it(void **state)
+{
+	(void)state;
+	assert_true(newcomer_accepts(0, 1, true));
+	assert_false(newcomer_accepts(0, 2, true));  /* it goes on with node 3 */
+	assert_false(newcomer_accepts(0, 1, false)); /* it has no quorum to lose */
+	assert_false(newcomer_accepts(CN_HEARTBEAT_QUORATE, 1, true)); /* a device votes for it */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -572,6 +613,8 @@ int main(void)
 			a_failed_node_keeps_its_lease_to_the_end, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_hears_that_it_has_failed_is_not_waited_for, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_new_daemon_accepts_only_a_peer_whose_quorum_needs_it, reset, reset),
 		cmocka_unit_test(a_heartbeat_reports_its_worst_losses),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};

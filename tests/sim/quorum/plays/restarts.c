@@ -171,6 +171,43 @@ static void play_crashes_beside_old_release(struct cn_untidy *u)
 	}
 }
 
+/** The tie breaker restarts, and the merge after its link delay is slow. */
+static void play_slow_merge_after_restart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = 1u << NODE_1;
+	cn_untidy_restart(u, NODE_2, o->silence / 2, true);
+	filter_joins(u, NODE_1, true, o->silence * 3 / 2);
+	pass(u, 3 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** Two new daemons have quorum each, and their first heartbeats cross. Each yields once at most. */
+static void play_newcomers_cross(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->votes.conf.wait_for_all = false;
+	u->losers = all_nodes(u);
+	cn_untidy_kill(u, NODE_1, o->interval);
+	cn_untidy_kill(u, NODE_2, o->interval);
+	cut(u, NODE_1, NODE_2, o->silence);
+	pass(u, o->interval * 5 / 2);
+	repair(u, NODE_1, NODE_2);
+	beat_now(u, NODE_1);
+	beat_now(u, NODE_2);
+	pass(u, 2 * o->silence);
+	for (uint32_t i = 0; i < o->n_nodes; i++) {
+		if (detector(u, i)->stats.suspended > 1) {
+			cn_check_fail(&u->sim->check, "Q6", CN_TRACE_NONE,
+				"node %u gains and loses quorum %lu times", i + 1,
+				(unsigned long)detector(u, i)->stats.suspended);
+		}
+	}
+	expect_quorum(u, all_nodes(u));
+}
+
 /** A guest is saved until the others have dropped it. Its clock stands still, so it knows of no
  * pause. It rejoins without a ring of its own, also if packets have waited for it. */
 static void play_saved_guest(struct cn_untidy *u)
@@ -215,6 +252,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TIE_HIGHEST, patient),
 	CN_PLAY(restart_beside_corosync, 3, CN_UNTIDY_MAJORITY, one_corosync),
 	CN_PLAY(restart_beside_corosync, 3, CN_UNTIDY_MAJORITY, two_corosyncs),
+	CN_PLAY(slow_merge_after_restart, 2, CN_UNTIDY_TIE_LIST, patient),
+	CN_PLAY(newcomers_cross, 2, CN_UNTIDY_TWO_NODE, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

@@ -343,10 +343,10 @@ void __wrap_cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, 
 	__real_cn_observe_tx(s, proc, data, len);
 }
 
-/** Node 2 makes an offer, and nobody learns what the holder, node 1, does next. */
+/** Node 4 makes an offer, and nobody learns what the holder, node 1, does next. */
 static void leave_offer_open(struct run *r, enum holder_does does)
 {
-	submit(r, 2);
+	submit(r, 4);
 	cn_scenario_wait(r->sim, 10 * HOP);
 	submit(r, 1);
 	cn_scenario_wait(r->sim, 10 * HOP);
@@ -354,9 +354,9 @@ static void leave_offer_open(struct run *r, enum holder_does does)
 		lose(r, 1, id, 3 * HOP);
 	}
 	if (does == NOTHING) {
-		lose(r, 2, 1, HOP);
+		lose(r, 4, 1, HOP);
 	}
-	submit(r, 2);
+	submit(r, 4);
 	if (does == SENDS_ITS_OWN) {
 		submit(r, 1);
 	}
@@ -383,7 +383,7 @@ static void await_state(struct run *r, uint32_t id, enum cn_memb_state state)
 	}
 }
 
-/** @return how often node 2 has delivered a message of its own since record `from` */
+/** @return how often node 4 has delivered a message of its own since record `from` */
 static uint32_t own_deliveries(const struct run *r, uint32_t from)
 {
 	const struct cn_trace *t = &r->sim->trace;
@@ -392,8 +392,8 @@ static uint32_t own_deliveries(const struct run *r, uint32_t from)
 	for (uint32_t i = from; i < t->rec.n; i++) {
 		const struct cn_trace_rec *rec = &t->rec.at[i];
 
-		n += rec->kind == CN_TR_DELIVER && rec->proc == r->sim->node[1]->proc &&
-		     t->msg.at[rec->msg].what == CN_TRACE_MCAST && t->msg.at[rec->msg].sender == 2;
+		n += rec->kind == CN_TR_DELIVER && rec->proc == r->sim->node[3]->proc &&
+		     t->msg.at[rec->msg].what == CN_TRACE_MCAST && t->msg.at[rec->msg].sender == 4;
 	}
 	return n;
 }
@@ -421,8 +421,8 @@ static void check_open_offer(enum holder_does does, cn_ns delay, uint32_t late)
 	cn_scenario_part(r.sim, NULL);
 	cn_scenario_wait(r.sim, CN_SEC(4));
 	cn_sim_check(r.sim);
-	if (check->n != 0 || own_deliveries(&r, from) != 2 || r.sim->node[1]->n_members != 4 ||
-		cn_core_totem_stats(r.sim->node[1]->core)->offers == 0) {
+	if (check->n != 0 || own_deliveries(&r, from) != 2 || r.sim->node[3]->n_members != 4 ||
+		cn_core_totem_stats(r.sim->node[3]->core)->offers == 0) {
 		cn_check_fail(check, "H5", CN_TRACE_NONE,
 			"holder's action %d, second fault after %lu us, late frame to node %u",
 			(int)does, (unsigned long)(delay / 1000), late);

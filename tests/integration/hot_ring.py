@@ -61,6 +61,8 @@ def takes_offers(run, nodes=None, count=10):
 def makes_no_offers(run, nodes=None):
     """The ring is ordinary: while its clients get 50 more messages, nobody makes an offer."""
     becomes(run, False, nodes)
+    for node in nodes or run.nodes:  # a node publishes its counters later than its status
+        grows(run, "core.steps", 1, [node])
     before = total(run, "srp.offers", nodes)
     run.clients_have(min(client.got() for client in run.running()) + 50, 60)
     expect_equal("offers of an ordinary ring", total(run, "srp.offers", nodes), before)

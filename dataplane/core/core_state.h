@@ -47,7 +47,7 @@ struct cn_core {
 	bool has_links; /**< the transport has several: a message may come more than once */
 	struct cn_latency_probe probe;
 	const struct cn_totem_stats *totem_stats;
-	cn_ns token_interval; /**< the last that was counted */
+	cn_ns token_interval;   /**< the last that was counted */
 	uint64_t offers_before; /**< those that were accepted before the running step */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];

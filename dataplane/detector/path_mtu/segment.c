@@ -14,6 +14,9 @@
 _Static_assert((CN_PATH_MTU_MIN - CN_SEGMENT_HEADER_LEN) * CN_SEGMENTS_MAX >= CN_FRAME_MAX,
 	"the longest packet passes the narrowest path");
 
+/** 2^32 divided by the golden ratio. */
+#define ID_STRIDE 0x9E3779B9u
+
 /** Lists the nodes that get the segments. @return how many */
 static uint32_t list_receivers(struct cn_detector *d, uint32_t to, bool ring)
 {
@@ -44,8 +47,9 @@ void cn_path_mtu_split(struct cn_detector *d, const struct cn_frame *f, uint32_t
 	if (n == 0) {
 		return;
 	}
-	/* A receiver may hold segments from the daemon that ran here before. */
-	m.id = ++s->id + (uint32_t)d->conf.incarnation;
+	/* A receiver may hold segments from the daemon that ran here before. If ours had the same
+	 * id, it would mix them into one packet, so neighbouring incarnations begin far apart. */
+	m.id = ++s->id + (uint32_t)d->conf.incarnation * ID_STRIDE;
 	m.total = (uint16_t)f->total;
 	m.step = (uint16_t)(CN_MIN(limit, CN_SEGMENT_MAX) - CN_SEGMENT_HEADER_LEN);
 	for (; m.idx < cn_path_wire_n_segments(&m); m.idx++) {

@@ -6,12 +6,11 @@
  */
 #include "dataplane/transport/dpdk/eal.h"
 
-#include "dataplane/transport/dpdk/drivers.h"
+#include "dataplane/transport/dpdk/eal_device.h"
 #include "dataplane/transport/dpdk/eal_log.h"
-#include "dataplane/transport/dpdk/sysfs.h"
+#include "dataplane/transport/dpdk/eal_memory.h"
 #include "rings/base/assert.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -29,8 +28,6 @@
 /** Arguments at most, and bytes of one. */
 #define ARGS_MAX (13u + CN_DPDK_PORTS)
 #define ARG_LEN  576u
-/** Hugepages that the advice adds for the daemon's other buffers [MiB]. */
-#define HUGE_SPARE 128u
 
 #ifdef __x86_64__
 #define LACKS_AVX2 (!__builtin_cpu_supports("avx2"))
@@ -69,79 +66,6 @@ static void add(struct args *a, const char *fmt, ...)
 	a->argv[a->n] = NULL;
 }
 
-/* Looking first. */
-
-bool cn_eal_is_pci(const char *device)
-{
-	size_t colons = 0;
-
-	for (const char *s = device; *s != '\0' && *s != ','; s++) {
-		colons += *s == ':';
-		if (!isxdigit((unsigned char)*s) && *s != ':' && *s != '.') {
-			return false;
-		}
-	}
-	return colons == 1 || colons == 2;
-}
-
-static int check_pci(const char *device, char *errbuf, uint32_t errlen)
-{
-	static const char *const for_us[] = {"vfio-pci", "uio_pci_generic", "igb_uio"};
-	char dir[CN_SYSFS_PATH];
-	const char *pci = cn_sysfs_pci_dir(device, dir);
-	char driver[64];
-
-	if (access(dir, F_OK) != 0) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: this host has no such PCI device; `lspci -D` lists them", pci);
-		return -ENODEV;
-	}
-	cn_sysfs_pci_driver(device, driver, sizeof driver);
-	if (cn_drivers_of_kernel(driver) != NULL) {
-		return 0;
-	}
-	if (cn_sysfs_number(dir, "vendor") == CN_DRIVERS_MELLANOX) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: it is bound to %s, but a ConnectX needs its kernel driver: run "
-			"`dpdk-devbind.py -b mlx5_core %s` (mlx4_core for ConnectX-3)",
-			pci, driver[0] != '\0' ? driver : "no driver", pci);
-		return -EBUSY;
-	}
-	for (size_t i = 0; i < CN_ARRAY_LEN(for_us); i++) {
-		if (strcmp(driver, for_us[i]) == 0) {
-			return 0;
-		}
-	}
-	(void)snprintf(errbuf, errlen,
-		"device %s: it is bound to %s; bind it for DPDK with `modprobe vfio-pci` and "
-		"`dpdk-devbind.py -b vfio-pci %s` (with an IOMMU; %s without)",
-		pci, driver[0] != '\0' ? driver : "no driver", pci,
-		cn_sysfs_number(dir, "vendor") == CN_DRIVERS_AMAZON ? "igb_uio"
-								    : "uio_pci_generic");
-	return -EBUSY;
-}
-
-static int check_hugepages(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
-{
-	uint64_t free_mib = cn_sysfs_free_hugepages();
-
-	if (!env.started) {
-		env.hugepages =
-			conf->hugepages != CN_DPDK_HUGEPAGES_NO && free_mib >= conf->memory_mib;
-	}
-	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !env.hugepages &&
-		free_mib < conf->memory_mib) {
-		(void)snprintf(errbuf, errlen,
-			"dpdk.hugepages is yes and dpdk.memory %u MiB, but only %llu MiB of "
-			"hugepages are free: reserve more with `sysctl vm.nr_hugepages=%llu`",
-			conf->memory_mib, (unsigned long long)free_mib,
-			(unsigned long long)cn_sysfs_hugepages_for(
-				conf->memory_mib - free_mib + HUGE_SPARE));
-		return -ENOMEM;
-	}
-	return 0;
-}
-
 /* Starting. */
 
 void cn_eal_processors(const char *path, char *ret, uint32_t cap)
@@ -156,19 +80,6 @@ void cn_eal_processors(const char *path, char *ret, uint32_t cap)
 	}
 	if (f != NULL) {
 		(void)fclose(f); /* only read from */
-	}
-}
-
-/** A device with its arguments, and those that its driver needs. */
-static void devargs_of(const char *device, char *ret, uint32_t cap)
-{
-	char driver[64];
-
-	if (cn_eal_is_pci(device)) {
-		cn_sysfs_pci_driver(device, driver, sizeof driver);
-		cn_drivers_devargs(cn_drivers_of_kernel(driver), device, ret, cap);
-	} else {
-		(void)snprintf(ret, cap, "%s", device);
 	}
 }
 
@@ -203,7 +114,7 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 		if (conf->port[i].xdp != NULL) {
 			continue;
 		}
-		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		cn_eal_device_args(conf->port[i].device, devargs, sizeof devargs);
 		add(a, "%s=%s", is_pci ? "--allow" : "--vdev", devargs);
 		pci = pci || is_pci;
 	}
@@ -258,7 +169,7 @@ static int probe_again(const struct cn_dpdk_conf *conf)
 		if (conf->port[i].xdp != NULL) {
 			continue;
 		}
-		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		cn_eal_device_args(conf->port[i].device, devargs, sizeof devargs);
 		rc = rte_dev_probe(devargs);
 		if (rc == 0) {
 			note_device(devargs);
@@ -297,16 +208,15 @@ void cn_eal_blame(const struct cn_dpdk_conf *conf, uint32_t line, char *errbuf, 
 static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 {
 	uint32_t line = conf->hugepages_line;
-	int rc = check_hugepages(conf, errbuf, errlen);
+	bool hugepages = env.started && env.hugepages;
+	int rc = hugepages ? 0 : cn_eal_memory_choose(conf, &hugepages, errbuf, errlen);
 
+	if (!env.started) {
+		env.hugepages = hugepages;
+	}
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
 		line = conf->port[i].line;
-		if (strlen(conf->port[i].device) > CN_DPDK_DEVICE_MAX) {
-			(void)snprintf(errbuf, errlen, "port %u: the device's name is too long", i);
-			rc = -ENAMETOOLONG;
-		} else if (cn_eal_is_pci(conf->port[i].device)) {
-			rc = check_pci(conf->port[i].device, errbuf, errlen);
-		}
+		rc = cn_eal_device_check(conf, i, errbuf, errlen);
 	}
 	if (rc != 0) {
 		cn_eal_blame(conf, line, errbuf, errlen);

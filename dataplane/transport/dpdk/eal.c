@@ -26,7 +26,7 @@
 #include <rte_errno.h>
 
 /** Arguments at most, and bytes of one. */
-#define ARGS_MAX (13u + CN_DPDK_PORTS)
+#define ARGS_MAX (13u + CN_EAL_DEVICES_MAX)
 #define ARG_LEN  576u
 
 #ifdef __x86_64__
@@ -41,8 +41,7 @@
 static struct {
 	bool started;
 	bool hugepages;
-	uint32_t n_devices;
-	char device[CN_DPDK_PORTS][ARG_LEN]; /**< those that DPDK has, without their arguments */
+	struct cn_eal_devices devices; /**< those that DPDK has */
 } env;
 
 struct args {
@@ -108,15 +107,10 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 	if (!conf->telemetry) {
 		add(a, "--no-telemetry");
 	}
-	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		bool is_pci = cn_eal_is_pci(conf->port[i].device);
-		char devargs[ARG_LEN - 20];
-		if (conf->port[i].xdp != NULL) {
-			continue;
-		}
-		cn_eal_device_args(conf->port[i].device, devargs, sizeof devargs);
-		add(a, "%s=%s", is_pci ? "--allow" : "--vdev", devargs);
-		pci = pci || is_pci;
+	for (uint32_t i = 0; i < env.devices.n; i++) {
+		const struct cn_eal_device *d = &env.devices.device[i];
+		add(a, "%s=%s", strcmp(d->bus, "vdev") == 0 ? "--vdev" : "--allow", d->args);
+		pci = pci || strcmp(d->bus, "pci") == 0;
 	}
 	if (!pci) {
 		add(a, "--no-pci");
@@ -148,34 +142,22 @@ static int init_quietly(struct args *a)
 	return rc;
 }
 
-static void note_device(const char *device)
-{
-	(void)snprintf(
-		env.device[env.n_devices++], ARG_LEN, "%.*s", (int)strcspn(device, ","), device);
-}
-
 /** Replaces the devices of an earlier start: a port that was closed has to be probed again. */
 static int probe_again(const struct cn_dpdk_conf *conf)
 {
-	char devargs[ARG_LEN - 20];
-	int rc = 0;
-
-	while (env.n_devices != 0) {
-		const char *name = env.device[--env.n_devices];
-		/* If it fails the probe does, too. */
-		(void)rte_eal_hotplug_remove(cn_eal_is_pci(name) ? "pci" : "vdev", name);
+	while (env.devices.n != 0) {
+		const struct cn_eal_device *d = &env.devices.device[--env.devices.n];
+		(void)rte_eal_hotplug_remove(d->bus, d->name); /* if it fails the probe does, too */
 	}
-	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		if (conf->port[i].xdp != NULL) {
-			continue;
-		}
-		cn_eal_device_args(conf->port[i].device, devargs, sizeof devargs);
-		rc = rte_dev_probe(devargs);
-		if (rc == 0) {
-			note_device(devargs);
+	cn_eal_device_list(conf, &env.devices);
+	for (uint32_t i = 0; i < env.devices.n; i++) {
+		int rc = rte_dev_probe(env.devices.device[i].args);
+		if (rc != 0) {
+			env.devices.n = i;
+			return rc;
 		}
 	}
-	return rc;
+	return 0;
 }
 
 static int init(const struct cn_dpdk_conf *conf)
@@ -183,14 +165,10 @@ static int init(const struct cn_dpdk_conf *conf)
 	struct args a = {0};
 	int rc;
 
+	cn_eal_device_list(conf, &env.devices);
 	fill_args(conf, &a);
 	rc = init_quietly(&a);
 	env.started = rc == 0;
-	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		if (conf->port[i].xdp == NULL) {
-			note_device(conf->port[i].device);
-		}
-	}
 	return rc;
 }
 

@@ -74,14 +74,28 @@ int cn_eal_device_check(
 	return cn_eal_is_pci(device) ? check_pci(device, errbuf, errlen) : 0;
 }
 
-void cn_eal_device_args(const char *device, char *ret, uint32_t cap)
+static void append(struct cn_eal_devices *list, uint32_t port, const char *device)
 {
+	struct cn_eal_device *d = &list->device[list->n++];
 	char driver[64];
 
+	d->port = port;
+	d->bus = cn_eal_is_pci(device) ? "pci" : "vdev";
+	(void)snprintf(d->name, sizeof d->name, "%.*s", (int)strcspn(device, ","), device);
 	if (cn_eal_is_pci(device)) {
 		cn_sysfs_pci_driver(device, driver, sizeof driver);
-		cn_drivers_devargs(cn_drivers_of_kernel(driver), device, ret, cap);
+		cn_drivers_devargs(cn_drivers_of_kernel(driver), device, d->args, sizeof d->args);
 	} else {
-		(void)snprintf(ret, cap, "%s", device);
+		(void)snprintf(d->args, sizeof d->args, "%s", device);
+	}
+}
+
+void cn_eal_device_list(const struct cn_dpdk_conf *conf, struct cn_eal_devices *ret)
+{
+	ret->n = 0;
+	for (uint32_t i = 0; i < conf->n_ports; i++) {
+		if (conf->port[i].xdp == NULL) {
+			append(ret, i, conf->port[i].device);
+		}
 	}
 }

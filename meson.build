@@ -48,7 +48,7 @@ dep_dpdk_flags = dependency('libdpdk', version: '>=22.11', required: get_option(
 dep_dpdk = dep_dpdk_flags
 if dep_dpdk_flags.found()
   dpdk_parts = []
-  dpdk_names = ['eal', 'ethdev', 'ip_frag', 'mbuf', 'mempool', 'timer']
+  dpdk_names = ['eal', 'ethdev', 'ip_frag', 'mbuf', 'mempool', 'pcapng', 'timer']
   if dep_dpdk_flags.version().version_compare('>=23.11')
     dpdk_names += 'log'
   endif

@@ -47,6 +47,8 @@ _coronet() {
 	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
 	--profile) _coronet_words default latency; return ;;
 	--ca | --cert | --config | --key | --private-key) _coronet_paths -f; return ;;
+	-w) _coronet_paths -f; return ;;
+	-c | -s | --duration | --port | --snaplen) return ;;
 	--root) _coronet_paths -d; return ;;
 	--after | --from | --group | --id | --since | --timeout) return ;;
 	-n | --count | --device | --interval | --listen | --mtu | --name | --poll-core) return ;;
@@ -56,7 +58,7 @@ _coronet() {
 	diagnose | status) options='--all --json' ;;
 	disable | enable) options='--force --root' ;;
 	doctor) options='-n' ;;
-	dpdk) verbs='ports stats' ;;
+	dpdk) options='-c -s -w --count --duration --port --snaplen' verbs='capture ports stats' ;;
 	groups) options='--json' ;;
 	init) options='--config --device --force --key --mtu --name --no-encryption --poll-core
 		--profile --transport' ;;

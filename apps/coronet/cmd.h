@@ -134,6 +134,15 @@ int cn_cmd_stats(int argc, char **argv);
 int cn_cmd_dpdk(int argc, char **argv);
 
 /**
+ * `coronet dpdk capture -w FILE`: writes the packets of the DPDK ports as pcapng.
+ *
+ * @param argv [argc] from the word `capture` on
+ * @return exit status
+ * @role any
+ */
+int cn_cmd_capture(int argc, char **argv);
+
+/**
  * `coronet rdma status|stats`: the RDMA port of a daemon. Parameters and result as above.
  *
  * @return enum cn_cmd_status

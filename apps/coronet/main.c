@@ -115,9 +115,15 @@ static const struct command {
 		"usage: coronet engines\n"},
 	{"stats", cn_cmd_stats, "counters of the data plane and the client queues",
 		"usage: coronet stats [--prometheus] [PREFIX]\n"},
-	{"dpdk", cn_cmd_dpdk, "ports of the DPDK transport and their counters",
+	{"dpdk", cn_cmd_dpdk, "ports of the DPDK transport, their counters and packets",
 		"usage: coronet dpdk ports          link state, MAC address, buffers, load\n"
-		"       coronet dpdk stats [PORT]   the non-zero counters of a port\n"},
+		"       coronet dpdk stats [PORT]   the non-zero counters of a port\n"
+		"       coronet dpdk capture -w FILE [OPTION]...   write its packets as pcapng\n"
+		"FILE may be - for the standard output. Ctrl-C ends a capture.\n"
+		"  --port PORT          capture: only this port\n"
+		"  -c, --count N        capture: end after so many packets\n"
+		"  --duration SECONDS   capture: end after this time\n"
+		"  -s, --snaplen BYTES  capture: keep only so much of each packet\n"},
 	{"rdma", cn_cmd_rdma, "port of the RDMA transport, its connections and counters",
 		"usage: coronet rdma status    port, queues, connections, errors\n"
 		"       coronet rdma stats     the non-zero counters of the port\n"},

@@ -264,6 +264,10 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 	case CN_CONTROL_STATUS_SOCKET:
 		cn_status_socket_serve(c->status_socket);
 		break;
+	case CN_CONTROL_CAPTURE_SOCKET:
+		cn_capture_socket_serve(
+			c->capture_socket, c->planes.transport_ops, c->planes.transport);
+		break;
 	case CN_CONTROL_NAMES:
 		c->reload.resolver.at = c->now;
 		break;

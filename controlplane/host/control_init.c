@@ -135,6 +135,10 @@ static int open_server(struct cn_control *c)
 
 	if (rc == 0 && sc.dir != NULL) {
 		open_status_socket(c, &sc);
+		if (c->planes.transport_ops->capture != NULL) {
+			c->capture_socket =
+				cn_capture_socket_open(sc.dir, c->epfd, CN_CONTROL_CAPTURE_SOCKET);
+		}
 	}
 	return rc;
 }
@@ -286,6 +290,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_office_close(c->office);
 	c->office = NULL;
 	cn_status_socket_close(c->status_socket); /* while the directory is still ours */
+	cn_capture_socket_close(c->capture_socket);
 	cn_server_close(c->server);
 	cn_planes_close(&c->planes);
 	cn_rekey_fini(&c->rekey);

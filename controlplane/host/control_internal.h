@@ -11,6 +11,7 @@
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/engine_runtime/engine_runtime.h"
 #include "controlplane/engines/loader.h"
+#include "controlplane/host/capture_socket.h"
 #include "controlplane/host/control_conf.h"
 #include "controlplane/host/effects.h"
 #include "controlplane/host/group_recorder.h"
@@ -48,6 +49,7 @@ enum cn_control_tag {
 	CN_CONTROL_STORE,
 	CN_CONTROL_SERVER,
 	CN_CONTROL_STATUS_SOCKET,
+	CN_CONTROL_CAPTURE_SOCKET,
 	CN_CONTROL_OFFICE,
 	CN_CONTROL_NAMES,
 	CN_CONTROL_WATCHER,
@@ -77,8 +79,9 @@ struct cn_control {
 	struct cn_ring_id_store *store;
 	struct cn_file_health log_health[CN_LOG_SUBSYS_N]; /**< by log file */
 	struct cn_server *server;
-	struct cn_status_socket *status_socket; /**< NULL: there is none */
-	struct cn_office *office;               /**< the engines of this plane */
+	struct cn_status_socket *status_socket;   /**< NULL: there is none */
+	struct cn_capture_socket *capture_socket; /**< NULL: there is none */
+	struct cn_office *office;                 /**< the engines of this plane */
 	struct cn_blackbox *blackbox;
 	struct cn_planes_page status;   /**< struct cn_status_page */
 	struct cn_planes_page counters; /**< struct cn_stats_page, membership's */

@@ -16,6 +16,7 @@ dep_effects = declare_dependency(link_with: effects_lib, include_directories: ro
 host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
   dep_rekey, dep_setup, dep_status_collect, dep_watcher]
 host_lib = static_library('host',
+  'capture_socket.c',
   'control.c',
   'control_cfg.c',
   'control_cmap.c',

@@ -235,6 +235,15 @@ struct cn_transport_ops {
 
 	/** Copies those counters. @role data */
 	void (*page_publish)(struct cn_transport *t, struct cn_stats_page *p);
+
+	/**
+	 * Serves a capture, as capture_wire.h says, without blocking. NULL: it has none.
+	 *
+	 * @param fd a non-blocking socket to a command that may capture; taken on success
+	 * @return 0; -EBUSY: another capture runs; -errno
+	 * @role control
+	 */
+	int (*capture)(struct cn_transport *t, int fd);
 };
 
 /**

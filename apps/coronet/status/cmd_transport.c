@@ -78,6 +78,9 @@ int cn_cmd_dpdk(int argc, char **argv)
 	const struct cn_stats_page *page;
 	uint32_t port = 0;
 
+	if (strcmp(verb, "capture") == 0) {
+		return cn_cmd_capture(argc - 1, argv + 1);
+	}
 	if (!ports && (strcmp(verb, "stats") != 0 || argc > 3 ||
 			      (argc == 3 && !read_port(argv[2], &port)))) {
 		return CN_CMD_USAGE;

@@ -129,6 +129,7 @@ static void dpdk_close(struct cn_transport *t)
 	if (t == NULL) {
 		return;
 	}
+	cn_capture_fini(t);
 	(void)cn_loop_drop(&t->loop, t->conf.pool); /* however many there were */
 	cn_dpdk_knet_close(t->knet);
 	cn_devwatch_stop(&t->watch);
@@ -266,6 +267,7 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 		dpdk_close(t);
 		return rc;
 	}
+	cn_capture_init(t);
 	remark_netmtu(t, errbuf, errlen);
 	remark_pages(conf->dpdk, errbuf, errlen);
 	*ret = t;
@@ -616,6 +618,7 @@ static const struct cn_transport_ops ops = {
 	.next_log = dpdk_next_log,
 	.page_names = dpdk_page_names,
 	.page_publish = dpdk_page_publish,
+	.capture = cn_capture_serve,
 };
 
 const struct cn_transport_ops *const cn_dpdk_ops = &ops;

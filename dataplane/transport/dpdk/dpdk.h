@@ -12,6 +12,7 @@
 #ifndef CN_DPDK_H
 #define CN_DPDK_H
 
+#include "dataplane/transport/dpdk/capture.h"
 #include "dataplane/transport/dpdk/devwatch.h"
 #include "dataplane/transport/dpdk/dpdk_conf.h"
 #include "dataplane/transport/dpdk/drivers.h"
@@ -114,6 +115,8 @@ struct cn_dpdk_port {
 	const struct cn_dpdk_port_conf *conf;
 	struct cn_dpdk_memory *mem;
 	struct cn_pump *pump; /**< its own thread; NULL: the poll core drives the device */
+	struct cn_tap *tap;   /**< NULL: no capture wants its packets; atomic */
+	bool is_direct; /**< it has neither `pump` nor `tap`, which so cost one test; atomic */
 	const struct cn_linkset *links;
 	bool knet;       /**< knet chooses the links, for each node; `links` is not used */
 	uint32_t number; /**< of its link */
@@ -204,6 +207,7 @@ struct cn_transport {
 	struct cn_devwatch watch;
 	struct cn_loop loop;
 	struct cn_dpdk_knet *knet; /**< NULL: another form */
+	struct cn_capture capture;
 };
 
 /** @return the mbuf that a frame of the data plane's pool lies in. @role data */

@@ -19,6 +19,8 @@ subdir('xdp')
 # DPDK's flags choose an instruction set: nobody else may see them.
 if dep_dpdk.found()
   dpdk_lib = static_library('dpdk',
+    'capture.c',
+    'capture_blocks.c',
     'devwatch.c',
     'dpdk.c',
     'dpdk_knet.c',
@@ -38,6 +40,7 @@ if dep_dpdk.found()
     'pump.c',
     'steer.c',
     'sysfs.c',
+    'tap.c',
     'trunk.c',
     xdp_sources,
     c_args: ['-include', 'dataplane/transport/dpdk/lcore.h'],

@@ -260,6 +260,18 @@ static uint64_t tsc_of_poll(const struct cn_dpdk_port *p)
 	return p->pump == NULL && p->polled_tsc != 0 ? p->polled_tsc : rte_rdtsc();
 }
 
+/** Receives from the port's own thread, or for a capture too. */
+static uint32_t receive_indirectly(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
+{
+	uint32_t n = p->pump != NULL ? cn_pump_take(p->pump, ret, max) : cn_nic_poll(p, ret, max);
+	struct cn_tap *tap = n != 0 ? __atomic_load_n(&p->tap, __ATOMIC_RELAXED) : NULL;
+
+	if (tap != NULL) {
+		cn_tap_rx(tap, p, ret, n);
+	}
+	return n;
+}
+
 uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, bool *more)
 {
 	struct rte_mbuf *burst[CN_DPDK_BURST];
@@ -271,7 +283,8 @@ uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, 
 		p->pump_armed = false;
 		cn_pump_disarm(p->pump);
 	}
-	k = p->pump != NULL ? cn_pump_take(p->pump, burst, want) : cn_nic_poll(p, burst, want);
+	k = __atomic_load_n(&p->is_direct, __ATOMIC_RELAXED) ? cn_nic_poll(p, burst, want)
+							     : receive_indirectly(p, burst, want);
 	if (tsc_of_poll(p) >= p->tick_tsc) {
 		cn_nic_tick(p);
 	}

@@ -287,6 +287,18 @@ uint32_t cn_nic_tx_prepared(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_
 	return sent;
 }
 
+/** Offers the queue to the port's own thread, or to a capture too. @return packets taken */
+static CN_NOINLINE uint32_t send_indirectly(struct cn_dpdk_port *p)
+{
+	struct cn_tap *tap = __atomic_load_n(&p->tap, __ATOMIC_RELAXED);
+
+	if (tap != NULL) {
+		cn_tap_tx(tap, p);
+	}
+	return p->pump != NULL ? cn_pump_give(p->pump, p->txq, p->n_txq)
+			       : cn_nic_send(p, p->txq, p->n_txq);
+}
+
 bool cn_nic_tx_flush(struct cn_dpdk_port *p)
 {
 	uint32_t n;
@@ -294,8 +306,8 @@ bool cn_nic_tx_flush(struct cn_dpdk_port *p)
 	if (p->n_txq == 0) {
 		return true;
 	}
-	n = p->pump != NULL ? cn_pump_give(p->pump, p->txq, p->n_txq)
-			    : cn_nic_send(p, p->txq, p->n_txq);
+	n = __atomic_load_n(&p->is_direct, __ATOMIC_RELAXED) ? cn_nic_send(p, p->txq, p->n_txq)
+							     : send_indirectly(p);
 	p->stats.tx_bursts++;
 	p->stats.tx_packets += n;
 	p->stats.tx_full += n < p->n_txq;

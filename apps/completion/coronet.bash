@@ -58,7 +58,8 @@ _coronet() {
 	diagnose | status) options='--all --json' ;;
 	disable | enable) options='--force --root' ;;
 	doctor) options='-n' ;;
-	dpdk) options='-c -s -w --count --duration --port --snaplen' verbs='capture ports stats' ;;
+	dpdk) options='-c -s -w --count --duration --json --port --snaplen'
+		verbs='capture ports stats' ;;
 	groups) options='--json' ;;
 	init) options='--config --device --force --key --mtu --name --no-encryption --poll-core
 		--profile --transport' ;;

@@ -26,6 +26,7 @@ struct cn_keyring;
 struct cn_pool_conf;
 struct cn_rdma_conf;
 struct cn_stats_page;
+struct cn_xstats_page;
 struct cn_pool;
 struct cn_transport; /* an open transport; its layout is the implementation's */
 
@@ -235,6 +236,10 @@ struct cn_transport_ops {
 
 	/** Copies those counters. @role data */
 	void (*page_publish)(struct cn_transport *t, struct cn_stats_page *p);
+
+	/** Publishes its devices' own counters on this zeroed page, until close(). NULL: it has
+	 * none. @role control, before the page has readers */
+	void (*xstats_share)(struct cn_transport *t, struct cn_xstats_page *page);
 
 	/**
 	 * Serves a capture, as capture_wire.h says, without blocking. NULL: it has none.

@@ -12,6 +12,7 @@
 #include "apps/coronet/serve/metrics_peers.h"
 #include "apps/coronet/serve/metrics_replicas.h"
 #include "apps/coronet/stats/counters.h"
+#include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "apps/coronet/status/status_text.h"
 #include "controlplane/membership/membership.h"
@@ -157,6 +158,7 @@ void cn_metrics_print(const struct cn_reader *r, enum cn_detail detail, cn_ns no
 	cn_metrics_peers_print(r, detail, out);
 	cn_metrics_replicas_print(&r->status, out);
 	cn_metrics_activity_print(&r->status, detail, out);
+	cn_xstats_output_metrics(&r->pages, out);
 	cn_counters_each(&r->pages, print_counter, out);
 	cn_status_metrics(&r->status, now, print_gauge, out);
 }

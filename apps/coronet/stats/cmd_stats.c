@@ -6,6 +6,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/stats/counters.h"
+#include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "controlplane/status/status_page.h"
 #include "rings/base/clock.h"
@@ -88,6 +89,9 @@ int cn_cmd_stats(int argc, char **argv)
 		return CN_CMD_FAILED;
 	}
 	cn_counters_each(&pages, print_value, &f);
+	if (f.prometheus && wanted("dpdk.xstats", f.prefix)) {
+		cn_xstats_output_metrics(&pages, stdout);
+	}
 	if (f.prometheus) {
 		print_status(&pages, &f);
 	}

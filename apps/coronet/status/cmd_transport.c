@@ -4,9 +4,12 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
+#include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/dpdk_ports.h"
+#include "apps/coronet/status/json.h"
 #include "apps/coronet/status/rdma_status.h"
 #include "controlplane/status/status_page.h"
+#include "rings/base/key_name.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,11 +20,13 @@
 /** How long the share of busy polls is measured [ns]. */
 #define MEASURE_NS 200000000L
 
-/** Maps the daemon's counters, until the program ends. @return NULL, after printing why not */
+/** The daemon's pages, which stay mapped until the program ends. */
+static struct cn_pages pages;
+
+/** Maps the daemon's counters. @return NULL, after printing why not */
 static const struct cn_stats_page *map_counters(const char *command)
 {
 	char why[256] = "the daemon publishes no counters";
-	struct cn_pages pages;
 
 	if (cn_pages_open(&pages, why, sizeof why) == 0) {
 		const struct cn_stats_page *page =
@@ -52,11 +57,43 @@ static int print_ports(const struct cn_stats_page *page)
 	return CN_CMD_OK;
 }
 
-static int print_stats(const struct cn_stats_page *page, uint32_t port)
+/** @return false: there is no such port */
+static bool print_json(const struct cn_stats_page *page, uint32_t port)
 {
-	if (!cn_dpdk_ports_print_stats(page, port, stdout)) {
+	char prefix[CN_STATS_NAME_MAX];
+	size_t skip = (size_t)snprintf(prefix, sizeof prefix, "dpdk.%u.", port);
+	json_t *document;
+	json_t *counters;
+
+	if (cn_stats_page_find(page, CN_KEY_NAME("dpdk.%u.link_up", port)) == NULL) {
+		return false;
+	}
+	counters = json_object();
+	for (uint32_t i = 0; i < page->n && i < CN_STATS_PAGE_CAP; i++) {
+		const struct cn_stat *s = &page->stat[i];
+
+		if (strncmp(s->name, prefix, skip) == 0) {
+			cn_json_set_number(counters,
+				CN_KEY_NAME("%.*s", (int)(sizeof s->name - skip), s->name + skip),
+				__atomic_load_n(&s->value, __ATOMIC_RELAXED));
+		}
+	}
+	document = json_object();
+	cn_json_set_number(document, "port", port);
+	json_object_set_new(document, "counters", counters);
+	json_object_set_new(document, "devices", cn_xstats_output_json(&pages, port));
+	cn_json_print(document, stdout);
+	return true;
+}
+
+static int print_stats(const struct cn_stats_page *page, uint32_t port, bool json)
+{
+	if (!(json ? print_json(page, port) : cn_dpdk_ports_print_stats(page, port, stdout))) {
 		(void)fprintf(stderr, "coronet dpdk: the daemon has no port %u\n", port);
 		return CN_CMD_FAILED;
+	}
+	if (!json) {
+		cn_xstats_output_text(&pages, port, stdout);
 	}
 	return CN_CMD_OK;
 }
@@ -71,25 +108,43 @@ static bool read_port(const char *text, uint32_t *ret)
 	return end != text && *end == '\0' && v < UINT32_MAX;
 }
 
+/** Reads what follows `stats`, in any order. @return false: it is wrong */
+static bool read_stats_arguments(int argc, char **argv, uint32_t *port, bool *json)
+{
+	bool has_port = false;
+
+	for (int i = 2; i < argc; i++) {
+		if (strcmp(argv[i], "--json") == 0) {
+			*json = true;
+		} else if (has_port || !read_port(argv[i], port)) {
+			return false;
+		} else {
+			has_port = true;
+		}
+	}
+	return true;
+}
+
 int cn_cmd_dpdk(int argc, char **argv)
 {
 	const char *verb = argc > 1 ? argv[1] : "";
 	bool ports = strcmp(verb, "ports") == 0 && argc == 2;
 	const struct cn_stats_page *page;
 	uint32_t port = 0;
+	bool json = false;
 
 	if (strcmp(verb, "capture") == 0) {
 		return cn_cmd_capture(argc - 1, argv + 1);
 	}
-	if (!ports && (strcmp(verb, "stats") != 0 || argc > 3 ||
-			      (argc == 3 && !read_port(argv[2], &port)))) {
+	if (!ports &&
+		(strcmp(verb, "stats") != 0 || !read_stats_arguments(argc, argv, &port, &json))) {
 		return CN_CMD_USAGE;
 	}
 	page = map_counters("dpdk");
 	if (page == NULL) {
 		return CN_CMD_FAILED;
 	}
-	return ports ? print_ports(page) : print_stats(page, port);
+	return ports ? print_ports(page) : print_stats(page, port, json);
 }
 
 int cn_cmd_rdma(int argc, char **argv)

@@ -20,6 +20,7 @@
 #include "dataplane/core/senders.h"
 #include "dataplane/sync/sync.h"
 #include "dataplane/transport/crypto/crypto.h"
+#include "dataplane/transport/xstats_page.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
 #include "rings/base/assert.h"
@@ -174,6 +175,13 @@ static struct cn_recorder *take_recorder(struct cn_arena *arena)
 	return cn_recorder_init(cn_arena_carve(arena, size, CN_CACHE_LINE), CN_PLANES_RECORDS);
 }
 
+/** The cards' own counters are many, so only a transport that has them gets their space. */
+static size_t stats_page_size(const struct cn_planes *p)
+{
+	return sizeof(struct cn_senders_page) +
+	       (p->uplink.ops->xstats_share != NULL ? sizeof(struct cn_xstats_page) : 0);
+}
+
 static int take_memory(
 	struct cn_planes *p, const struct cn_planes_conf *conf, char *errbuf, size_t errlen)
 {
@@ -213,7 +221,7 @@ static int take_memory(
 		cn_arena_carve(p->arena, cn_pool_size(&control), CN_CACHE_LINE), &control);
 	p->recorder_data = take_recorder(p->arena);
 	p->recorder_control = take_recorder(p->arena);
-	rc = cn_planes_page_open("coronet-stats", sizeof(struct cn_senders_page), &p->stats);
+	rc = cn_planes_page_open("coronet-stats", stats_page_size(p), &p->stats);
 	if (rc == 0) {
 		rc = cn_planes_page_open("coronet-ipc", CN_IPC_PAGE_SIZE, &p->ipc);
 	}
@@ -239,6 +247,10 @@ static int open_transport(struct cn_planes *p, char *errbuf, size_t errlen)
 		p->transport_ops->caps(p->transport, &p->caps);
 		if (p->transport_ops->page_names != NULL) {
 			p->transport_ops->page_names(p->transport, p->stats.map.base);
+		}
+		if (p->transport_ops->xstats_share != NULL) {
+			p->transport_ops->xstats_share(p->transport,
+				(void *)((struct cn_senders_page *)p->stats.map.base + 1));
 		}
 	}
 	return rc;

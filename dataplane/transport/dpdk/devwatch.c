@@ -175,6 +175,7 @@ static void *run(void *arg)
 		}
 		if (turn / w->n % LOSSES_EVERY == 0) {
 			ask_losses(p);
+			cn_xstats_ask(p, turn / w->n / LOSSES_EVERY);
 		} else {
 			cn_devwatch_ask_link(p);
 		}

@@ -618,6 +618,7 @@ static const struct cn_transport_ops ops = {
 	.next_log = dpdk_next_log,
 	.page_names = dpdk_page_names,
 	.page_publish = dpdk_page_publish,
+	.xstats_share = cn_xstats_share,
 	.capture = cn_capture_serve,
 };
 

@@ -22,6 +22,7 @@
 #include "dataplane/transport/dpdk/nethost.h"
 #include "dataplane/transport/dpdk/nic_stats.h"
 #include "dataplane/transport/dpdk/xdp/xdp.h"
+#include "dataplane/transport/dpdk/xstats.h"
 #include "dataplane/transport/loop.h"
 #include "dataplane/transport/transport.h"
 #include "rings/base/limits.h"
@@ -143,12 +144,13 @@ struct cn_dpdk_port {
 	uint32_t tx_mtu;      /**< longest packet sent whole; without chains it has to fit a buffer
 				 [bytes] */
 	cn_ns now;            /**< time of the last tick */
-	struct cn_devwatch_said said; /**< by the device; another thread writes it */
-	cn_ns queue_at;               /**< next look at the queue */
-	uint64_t queue_taken;         /**< packets that the device had taken by the last one */
-	uint64_t tick_tsc;            /**< next tick */
-	uint64_t tick_len;            /**< [TSC cycles] */
-	uint32_t stats_at;            /**< place of its first counter on the statistics page */
+	struct cn_devwatch_said said;  /**< by the device; another thread writes it */
+	struct cn_xstats_slot *xstats; /**< [CN_XSTATS_DEVICES] shared; NULL: not yet; atomic */
+	cn_ns queue_at;                /**< next look at the queue */
+	uint64_t queue_taken;          /**< packets that the device had taken by the last one */
+	uint64_t tick_tsc;             /**< next tick */
+	uint64_t tick_len;             /**< [TSC cycles] */
+	uint32_t stats_at;             /**< place of its first counter on the statistics page */
 	double ns_per_tsc;
 	struct cn_dpdk_stats stats;
 	struct cn_nethost host;

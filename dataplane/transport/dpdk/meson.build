@@ -42,6 +42,7 @@ if dep_dpdk.found()
     'sysfs.c',
     'tap.c',
     'trunk.c',
+    'xstats.c',
     xdp_sources,
     c_args: ['-include', 'dataplane/transport/dpdk/lcore.h'],
     include_directories: root_inc,

@@ -22,6 +22,10 @@ if dep_dpdk.found()
     dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_devwatch', executable('test_devwatch', 'test_devwatch.c', 'oneport.c', 'segment.c',
     dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
+  test('dpdk_tap', executable('test_tap', 'test_tap.c', 'oneport.c', 'segment.c',
+    dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
+  test('dpdk_xstats', executable('test_xstats', 'test_xstats.c',
+    dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_nic_sleep', executable('test_nic_sleep', 'test_nic_sleep.c', 'oneport.c',
     'segment.c', dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_steer', executable('test_steer', 'test_steer.c',

@@ -19,7 +19,8 @@ static void check_self(const struct cn_detector *d)
 	cn_assert(d->standing != CN_STANDING_UNBACKED || (d->rule.quorate && d->conf.counts_votes));
 	cn_assert((d->standing == CN_STANDING_WITHDRAWN) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_WITHDRAWN));
-	cn_assert(!me->head.suspended || d->rule.may_split);
+	cn_assert(!me->head.suspended || d->rule.may_split || d->rejoin.is_new ||
+		  !cn_detector_is_counted(d));
 	cn_assert((d->claimed_at != 0) == cn_heartbeat_claims_quorum(&me->head));
 	cn_assert((d->ping == CN_PING_TIMED_OUT) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_HUNG));

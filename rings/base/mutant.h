@@ -110,6 +110,10 @@
 	X(joiner_believed, "a member that gives up a joining node is given up for that") \
 	X(newcomer_outvotes, "a new daemon that yields ends its rival's lease before they merge") \
 	X(newcomers_flap, "two new daemons yield to each other again and again") \
+	X(fenced_half_forgiven, "half of a ring, which keeps quorum, takes the rest back at once") \
+	X(fenced_contender_spared, "beside a tie breaker a dropped node is back at once") \
+	X(device_vote_doubted, "beside a quorum device a dropped node is back at once") \
+	X(heavy_newcomer_claims, "a new daemon with most votes outvotes its peers") \
 	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \

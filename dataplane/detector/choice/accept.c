@@ -6,6 +6,7 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
 /** Reasons to refuse a path that is not broken; bits. */
@@ -179,6 +180,18 @@ static void connect_usable(
 	}
 }
 
+/** The device's vote cannot be foreseen, but a ring that has quorum keeps it while it keeps its
+ * members. A patient ring therefore sits its short hold-down out. A node that returned sooner could
+ * content its sbd while it is being fenced. */
+static bool keeps_device_vote(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	struct cn_node_set members = cn_detector_members(d);
+
+	return cn_detector_is_patient(d) && d->rule.quorate && d->rule.device_votes != 0 &&
+	       !cn_node_set_is_empty(&d->paths.held[d->me]) &&
+	       cn_node_set_outside(&members, nodes) == 0 && !CN_MUTANT(device_vote_doubted);
+}
+
 /** Does the graph give us a set with quorum, and leave none to the nodes that it refuses? With
  * `two_node` those would be a second side with quorum. */
 static bool has_sole_quorum(struct cn_detector *d)
@@ -197,7 +210,8 @@ static bool has_sole_quorum(struct cn_detector *d)
 		cn_node_set_put(&refused, i,
 			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
 	}
-	return cn_foresee_is_undisputed(d, &best.nodes) && !cn_foresee_is_second_side(d, &refused);
+	return (cn_foresee_is_undisputed(d, &best.nodes) || keeps_device_vote(d, &best.nodes)) &&
+	       !cn_foresee_is_second_side(d, &refused);
 }
 
 /** @return the refusals that remain when the least important one is dropped. */

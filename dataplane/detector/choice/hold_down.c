@@ -28,6 +28,12 @@ static cn_ns unit(const struct cn_detector *d)
 		cn_ns_min(d->conf.token_ns, UNIT_MAX), waits_for_links ? d->conf.link_delay_ns : 0);
 }
 
+/** With quorum, Pacemaker fences the nodes that such a ring has dropped. */
+static bool is_fencing_ring(const struct cn_detector *d)
+{
+	return cn_detector_is_patient(d) && d->conf.counts_votes;
+}
+
 static void clear(struct cn_hold_down *h)
 {
 	h->dropouts = 0;
@@ -153,7 +159,9 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 			h->retry_at = node->kind == CN_KIND_WATCHED ? now + wait : 0;
 		}
 	}
-	if (2 * n_kept <= n_before) {
+	/* A patient ring forgives only when it loses quorum. Half of it may keep that, by a device
+	 * or a tie breaker, and then fences the other half. */
+	if (2 * n_kept <= n_before && (!is_fencing_ring(d) || CN_MUTANT(fenced_half_forgiven))) {
 		cn_hold_down_forgive(d);
 	}
 }
@@ -171,6 +179,15 @@ static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detecto
 	       !CN_MUTANT(woken_held);
 }
 
+/** A hold-down is a partition, and must not give the held nodes a quorum of their own. A node that
+ * may be being fenced is spared only on its own word, since its early return could content sbd. */
+static bool is_contender(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return d->rule.contested && !CN_MUTANT(contender_held) &&
+	       (!is_fencing_ring(d) || (node->head.flags & CN_HEARTBEAT_QUORATE) != 0 ||
+		       CN_MUTANT(fenced_contender_spared));
+}
+
 cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_hold_down *h = &d->node[idx].hold_down;
@@ -180,9 +197,7 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
-	/* A hold-down is a partition, and must not give the held nodes a quorum of their own. */
-	if ((d->rule.contested && !CN_MUTANT(contender_held)) ||
-		rejoins_at_once(d, &d->node[idx])) {
+	if (is_contender(d, &d->node[idx]) || rejoins_at_once(d, &d->node[idx])) {
 		return h->retry_at;
 	}
 	/* Without a provider both sides have quorum, and must not stay apart for long. A patient

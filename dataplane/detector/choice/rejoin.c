@@ -38,8 +38,7 @@ static bool still_yields_alone(const struct cn_detector *d)
 	       !CN_MUTANT(newcomer_outvotes);
 }
 
-/* A daemon whose own votes are the only quorum does not wait, since its peers would have to give
- * theirs up. Where both sides can have the votes, it waits and yields (rival.c). */
+/* A daemon that has quorum by its own votes waits too, and yields meanwhile (rival.c). */
 void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_rejoin *r = &d->rejoin;
@@ -50,8 +49,7 @@ void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	r->started_at = r->started_at != 0 ? r->started_at : now;
-	r->awaited = (!d->rule.quorate || d->rule.may_split || !d->conf.counts_votes) &&
-		     cn_detector_awaits(d, r->started_at + d->conf.link_delay_ns, now) &&
+	r->awaited = cn_detector_awaits(d, r->started_at + d->conf.link_delay_ns, now) &&
 		     !CN_MUTANT(rejoins_early);
 	r->expected = false;
 	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {

@@ -112,6 +112,14 @@ static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
 	return r;
 }
 
+/** Plain majorities only report a rival, such as one with lowered expected votes. But a new daemon
+ * with most of the votes has quorum while it stays alone, beside peers that still count on its
+ * predecessor. Unless it yielded, they would have to give their quorum up. */
+static bool may_yield(const struct cn_detector *d)
+{
+	return d->rule.may_split || (d->rejoin.is_new && !CN_MUTANT(heavy_newcomer_claims));
+}
+
 /** @return true if we yield */
 static bool weigh_rivals(struct cn_detector *d, cn_ns now)
 {
@@ -123,13 +131,12 @@ static bool weigh_rivals(struct cn_detector *d, cn_ns now)
 	head->ring_claims = ring.peer_claims;
 	for (uint32_t i = 0; i < d->n; i++) {
 		watch_node(d, i, now);
-		/* Plain majorities only report a rival, such as one with lowered expected votes. */
-		rival = d->rule.may_split ? CN_MAX(rival, d->node[i].rival) : CN_RIVAL_NONE;
+		rival = may_yield(d) ? CN_MAX(rival, d->node[i].rival) : CN_RIVAL_NONE;
 	}
 	d->row_unsent |= rival != head->rival;
 	head->rival = rival;
 	rival = CN_MAX(rival, ring.rival);
-	if (head->suspended && d->rule.quorate && d->rule.may_split && !cn_detector_is_counted(d)) {
+	if (head->suspended && d->rule.quorate && !cn_detector_is_counted(d)) {
 		return true; /* clients still have the view that has yielded */
 	}
 	/* Two new daemons that have yielded to each other would both claim again, without end. */

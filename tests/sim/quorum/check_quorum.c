@@ -241,8 +241,7 @@ static void check_rejoined(struct cn_untidy *u, uint32_t idx, bool was_quorate)
 	}
 }
 
-/** Q11. Corosync's links need two pings, which are a quarter of totem.token apart. A daemon that
- * has the only quorum by itself merges at once, for Q1's sake. */
+/** Q11. Corosync's links need two pings, which are a quarter of totem.token apart. */
 static void check_returned(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
@@ -254,16 +253,14 @@ static void check_returned(struct cn_untidy *u, uint32_t idx)
 		bool is_member = (v->members >> i & 1) != 0;
 		bool is_early = s->now < node->returns_at + s->opt.silence / 2;
 
-		if (node->returns_at != 0 && (!is_member || (is_early && !node->quorate_alone))) {
+		if (node->returns_at != 0 && (!is_member || is_early)) {
 			cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE,
 				"at %lu ms node %u has a ring %s node %u, which starts at %lu ms",
 				ms(s->now), idx + 1, is_member ? "with" : "without", i + 1,
 				ms(node->returns_at));
 		}
 	}
-	if (v->members == 1ul << idx) {
-		own->quorate_alone = v->quorate && !cn_vote_may_split(&v->vote);
-	} else if (s->now >= own->returns_at + s->opt.silence / 2 || own->quorate_alone) {
+	if (v->members != 1ul << idx && s->now >= own->returns_at + s->opt.silence / 2) {
 		own->returns_at = 0;
 	}
 }

@@ -443,12 +443,14 @@ static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
 	};
 	struct cn_votes *v = &u->votes;
 
-	v->conf = confs[u->option];
+	v->conf = confs[u->option < CN_UNTIDY_OPTION_N ? u->option : CN_UNTIDY_MAJORITY];
 	v->conf.expected = v->conf.device_votes;
 	v->last_man_window = 4 * o->silence;
 	for (uint32_t i = 0; i < o->n_nodes; i++) {
 		v->weight[i] =
 			u->option == CN_UNTIDY_WEIGHTS ? (uint32_t)cn_rng_range(&u->rng, 1, 3) : 1;
+		v->weight[i] =
+			u->option == CN_UNTIDY_HEAVY_FIRST && i == 0 ? o->n_nodes : v->weight[i];
 		v->conf.expected += v->weight[i];
 	}
 }

@@ -70,7 +70,8 @@ enum cn_untidy_option {
 	CN_UNTIDY_LAST_MAN,
 	CN_UNTIDY_DOWNSCALE,
 	CN_UNTIDY_DEVICE,
-	CN_UNTIDY_OPTION_N
+	CN_UNTIDY_OPTION_N,
+	CN_UNTIDY_HEAVY_FIRST /**< only in plays: node 1 has more votes than all others */
 };
 
 /** What the report counts. Those after LARGE need not occur: figures and exemptions. */
@@ -128,7 +129,6 @@ struct cn_untidy_node {
 	cn_ns wronged_at;    /**< it lost a quorum that a sound set would have had; 0: no */
 	cn_ns rejoined_at;   /**< it gained quorum in the whole ring, when no fault was left */
 	cn_ns returns_at;    /**< its daemon has crashed, and starts then; 0 once it has rejoined */
-	bool quorate_alone;  /**< in its last ring of one */
 	uint32_t changes;    /**< of its ring since the first fault */
 	cn_ns ringless_for;  /**< time without a ring since the first fault */
 };

@@ -82,7 +82,7 @@ static void play_late_restart(struct cn_untidy *u)
 
 static void play_late_return(struct cn_untidy *u)
 {
-	isolate(u, NODE_3, u->sim->opt.patience * 3 / 2);
+	isolate(u, u->sim->opt.n_nodes - 1, u->sim->opt.patience * 3 / 2);
 	pass(u, u->sim->opt.patience * 3 / 2);
 	expect_slow_return(u);
 }
@@ -95,6 +95,17 @@ static void play_restart_with_quorum(struct cn_untidy *u)
 	u->votes.conf.wait_for_all = false;
 	u->together = u->keepers = 1u << NODE_1;
 	cn_untidy_restart(u, NODE_2, o->silence / 2, true);
+	pass(u, 2 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** As before, but by its weight, so that no option warns of a second quorum. */
+static void play_restart_with_most_votes(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u) & ~(1ul << NODE_1);
+	cn_untidy_restart(u, NODE_1, o->silence / 2, true);
 	pass(u, 2 * o->silence);
 	expect_quorum(u, all_nodes(u));
 }
@@ -254,6 +265,13 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_beside_corosync, 3, CN_UNTIDY_MAJORITY, two_corosyncs),
 	CN_PLAY(slow_merge_after_restart, 2, CN_UNTIDY_TIE_LIST, patient),
 	CN_PLAY(newcomers_cross, 2, CN_UNTIDY_TWO_NODE, patient),
+	CN_PLAY(late_return, 2, CN_UNTIDY_DEVICE, patient),
+	CN_PLAY(late_return, 4, CN_UNTIDY_DEVICE, patient),
+	CN_PLAY(late_return, 2, CN_UNTIDY_TIE_LOWEST, patient),
+	CN_PLAY(late_return, 4, CN_UNTIDY_TIE_LOWEST, patient),
+	CN_PLAY(late_return, 4, CN_UNTIDY_LAST_MAN, patient),
+	CN_PLAY(restart_with_most_votes, 2, CN_UNTIDY_HEAVY_FIRST, patient),
+	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

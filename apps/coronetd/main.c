@@ -152,6 +152,29 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 	return CN_EXIT_OK;
 }
 
+/** Corosync takes a second to exit, and its peers' links then come up as much as a second after the
+ * link delay. The others fence a node that has left under a running Pacemaker. If it could be back
+ * sooner than Corosync, it could content its sbd where Corosync's host reboots. */
+#define PATIENT_EXIT_DELAY_S 2u
+
+/** Runs the daemon to its end, and closes it. */
+static enum cn_exit_status serve(const struct daemon *d, struct cn_control *control)
+{
+	enum cn_exit_status status = cn_control_run(control);
+	bool is_patient = cn_control_is_patient(control);
+
+	if (d->is_corosync) {
+		cn_log(CN_LOG_SERV, LOG_NOTICE, "Unloading all Corosync service engines.");
+	}
+	cn_control_close(control);
+	if (is_patient && status == CN_EXIT_OK) {
+		(void)sleep(PATIENT_EXIT_DELAY_S);
+	}
+	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s exiting with status %d", cn_version_text(),
+		(int)status);
+	return status;
+}
+
 static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 {
 	struct cn_control_conf cc = {.conf = &d->loaded.conf,
@@ -184,16 +207,11 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 	if (status == CN_EXIT_OK) {
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();
-		status = cn_control_run(control);
-		if (d->is_corosync) {
-			cn_log(CN_LOG_SERV, LOG_NOTICE, "Unloading all Corosync service engines.");
-		}
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s exiting with status %d", cn_version_text(),
-			(int)status);
+		status = serve(d, control);
 	} else {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "%s", errbuf);
+		cn_control_close(control);
 	}
-	cn_control_close(control);
 	if (!cn_log_close()) {
 		cn_daemonize_end(pid_file_of(d));
 		_exit((int)status); /* exit() would wait for the log, too */

@@ -427,6 +427,13 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 	return c->exit_status;
 }
 
+bool cn_control_is_patient(const struct cn_control *c)
+{
+	const struct cn_conf_detector *d = &c->conf.conf->detector;
+
+	return d->patience_ms > d->short_patience_ms;
+}
+
 /** The watcher sends UDP through the kernel, which has a DPDK port's address only with AF_XDP. */
 static bool kernel_reaches_peers(const struct cn_planes *p)
 {

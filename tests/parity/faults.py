@@ -2,8 +2,10 @@
 """Each function returns a fault, which is a function of the hosts. Times are in seconds."""
 
 import signal
+import time
 
 import harness  # noqa: F401
+import harms
 from checks import expect
 
 # Both daemons have dropped a silent member of five by then.
@@ -155,6 +157,28 @@ def restart(node, seconds, number=signal.SIGKILL):
             expect(device.returncode != 0, "systemd would not restart the device")
         hosts.sleep(0.1 if seconds is None else seconds)
         hosts.recover(node)
+    return fault
+
+
+def _time_return(hosts, since):
+    hosts.wait_whole()
+    hosts.figures[harms.AWAY] = hosts.events(1, "quorum")[-1].time - since
+
+
+def timed_restart(node):
+    """The daemon is stopped and started again at once. The time until it is back is measured."""
+    def fault(hosts):
+        since = time.time()
+        restart(node, 0, signal.SIGTERM)(hosts)
+        _time_return(hosts, since)
+    return fault
+
+
+def timed_return(node):
+    """The node is dropped in an outage. The time from its end until the node is back is measured."""
+    def fault(hosts):
+        outage((node,), LONG)(hosts)
+        _time_return(hosts, time.time())
     return fault
 
 

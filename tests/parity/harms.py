@@ -22,6 +22,11 @@ HARMS = {
     "stuck": 0,  # nodes that run, and do not work again after the fault
 }
 
+# How long a dropped node takes to return, once it can. sbd spares a node that is back before
+# its watchdog fires, although that node is being fenced. So here less is worse. The margin is for the
+# phase of knet's pings.
+AWAY, AWAY_MARGIN = "away [s]", 1
+
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
 Event = collections.namedtuple("Event", "time node kind numbers")
@@ -96,8 +101,9 @@ def takeover(events, node, n_nodes):
 
 def worse(coronet, corosync):
     """The harms of which Coronet has more."""
-    return [harm for harm, margin in HARMS.items()
+    more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
+    return more + [AWAY] * (coronet.get(AWAY, 0) < corosync.get(AWAY, 0) - AWAY_MARGIN)
 
 
 def describe(figures):

@@ -43,6 +43,7 @@ class Hosts:
     """A network namespace for each node. Subclasses run more on top of the daemon."""
 
     own = ("/etc/corosync",)
+    heavy = None  # a node with more votes than all others together
 
     def __init__(self, daemon, build, n_nodes, quorum="", totem=(), releases=()):
         """quorum: the lines of that section, besides the provider. totem: more keys of that one.
@@ -67,11 +68,13 @@ class Hosts:
 
     def configure(self, node, **totem):
         """Writes the file for the node's next start."""
-        self.cluster.set_conf(node, netns.conf_text(
+        text = netns.conf_text(
             {n: self.cluster.nodes[n].addr for n in self.nodes}, "knet",
             netns.Knet(crypto="openssl").totem(self.cluster.keyfile) | self.totem | totem,
             {"state_dir": self.cluster.nodes[node].state_dir},
-            f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n"))
+            f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n")
+        name = f"name: node{self.heavy}\n"
+        self.cluster.set_conf(node, text.replace(name, f"{name}quorum_votes: {len(self.nodes)}\n"))
 
     # --- programs ------------------------------------------------------------------------------
 

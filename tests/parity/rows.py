@@ -125,7 +125,7 @@ def _judge(args, row, ahead, start):
         coronet = _figures(plays[1].result(), "Coronet")
         text = f"Coronet: {harms.describe(coronet)}"
         # Where the reference has that harm by itself, Coronet is only compared with it.
-        is_compared = row.shows == "ran twice" or (row.not_upgraded and row.reference != "Corosync")
+        is_compared = row.not_upgraded and row.reference != "Corosync"
         checks.expect_safe(is_compared or not coronet.get("ran twice"), f"{TWICE}. {text}")
         reference = _figures(plays[0].result(), row.reference)
         text += f"; {row.reference}: {harms.describe(reference)}"

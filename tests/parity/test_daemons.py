@@ -7,8 +7,8 @@ faults of the short form end well before that, or well after.
 
 --full has pauses and outages of one, some and all of 2 to 5 nodes, for 1 to 10 s; partitions, cuts
 in steps, failing ports, broken and lossy paths, lost carriers, deaf nodes, saved guests, crashes
-with a restart after 0 to 12 s, and crash loops; each option of votequorum; and a timeout that
-differs on one node.
+with a restart after 0 to 12 s, and crash loops; the time of a return; each option of votequorum;
+and a timeout that differs on one node.
 """
 
 import harness  # noqa: F401
@@ -105,6 +105,15 @@ def by_restart():
                       faults.restart(n, seconds), n, quorum)
 
 
+def by_return():
+    """A ring that has kept quorum takes a node back no sooner than on Corosync."""
+    yield Row("return: after a clean stop", faults.timed_restart(3), shows="dropped")
+    for option, n, quorum in (("majority", 3, ""), *OPTIONS):
+        if option != "two_node":  # both sides have quorum, and sbd does not work without a disk
+            yield Row(f"return: {option}, {n} nodes, after an outage",
+                      faults.timed_return(n), n, quorum, shows="dropped")
+
+
 def by_step():
     for n in (3, 5):
         for step in faults.STEPS:
@@ -152,10 +161,13 @@ def planted_harms():
                  [harms.critical_lines(log, {"two quorums [s]": s}) for s in (0, 1, 2)], [3, 3, 2])
     for harm in ("critical lines", "rebooted", "killed as hung"):
         expect_equal(harm, [harms.worse({harm: n}, {harm: 1}) for n in (1, 2)], [[], [harm]])
+    expect_equal("an early return", [harms.worse({harms.AWAY: s}, {harms.AWAY: 4}) for s in (2, 5)],
+                 [[harms.AWAY], []])
 
 
 if __name__ == "__main__":
     rows.run(vsrun.arguments(__doc__),
-             [*CASES, *by_restart(), *by_step(), *by_option(), *by_size()], at_once=20,
+             [*CASES, *by_restart(), *by_return(), *by_step(), *by_option(),
+              *by_size()], at_once=20,
              programs=("corosync-qdevice", "corosync-qnetd"),
              parts=[("planted harms", planted_harms)])

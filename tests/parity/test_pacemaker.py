@@ -19,6 +19,10 @@ from votes import TIE_BREAKER, device
 Row = functools.partial(rows.Row, hosts=fenced.Pacemaker)
 
 
+class Weighted(fenced.Pacemaker):
+    heavy = 2
+
+
 def table():
     # The last crash earns a hold-down of 48 s. pacemakerd waits about 25 s for a daemon.
     yield Row("Pacemaker starts on a node that is held down", faults.crash_loop(3, 7, 0), late=(3,),
@@ -45,6 +49,8 @@ def table():
             ("quorum alone", 2, "two_node: 1\nwait_for_all: 0", {})):
         for case, fault in faults.restarts_under_pacemaker((1,)):
             yield Row(f"Pacemaker, {name}: {case}", fault, n, quorum, totem=totem)
+    yield Row("Pacemaker, the node with most votes crashes for 1 s",
+              faults.restart_of_newcomer(2, 1), 2, hosts=Weighted, late=(2,))
     for old in ((1, 2), (1,)):
         for seconds in (1, 2, 4):
             yield Row(f"Pacemaker, Corosync on {' and '.join(map(str, old))}: node 3 crashes for "

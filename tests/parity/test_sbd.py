@@ -51,9 +51,10 @@ def table():
         # sbd trusts no device that may take longer than the watchdog.
         yield Row(f"slow watchdog, device: {case}", fault, 2,
                   device("ffsplit", "timeout: 4000\nsync_timeout: 8000\n"), hosts=sbd.Slow)
-    # The node is fenced at once, and is back before its watchdog fires. That is sbd's gap on both.
-    for case, fault in faults.restarts_under_pacemaker((0,), signal.SIGTERM):
-        yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow, shows="ran twice")
+    # A node that stops is fenced at once. If it is back before its watchdog fires, chance decides
+    # on either daemon whether the resource runs twice, so test_daemons.py compares the time away.
+    for case, fault in faults.restarts_under_pacemaker((12,), signal.SIGTERM):
+        yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow, shows="rebooted")
     yield Row("stop, 4 nodes: a path breaks that the token does not take",
               faults.broken_paths((1, 3)), 4, hosts=sbd.Sbd)
     # Each release with a step that ends shortly before its patience.

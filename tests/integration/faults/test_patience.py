@@ -121,6 +121,15 @@ def corosyncs_name(args):
         run.cluster.wait_log(1, "Unloading all Corosync service engines")
 
 
+def clean_stop(args):
+    """A patient daemon delays its exit, so that it cannot be back sooner than Corosync."""
+    with Watched(args, {"patience": "corosync"}, nodes=1) as run:
+        run.up()
+        began = time.monotonic()
+        run.cluster.stop()
+        expect(time.monotonic() - began >= 2, "the daemon exits at once")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     kinds = [netns.Coronet, *[netns.CoronetDpdk, netns.CoronetXdp] * args.full]
@@ -130,6 +139,7 @@ def main():
         ("a node is plugged back", replugged),
         ("a deaf rival", deaf_rival),
         ("two tie breakers", two_tie_breakers),
+        ("a clean stop", clean_stop),
         ("another patience", other_patience),
         ("Corosync's name", corosyncs_name)])
 

@@ -124,6 +124,7 @@ struct cn_detector {
 	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
+	cn_ns merge_until;             /**< the grace period of a merging node waits until then */
 	cn_ns withdrawn_at;            /**< when CN_STANDING_WITHDRAWN was due */
 	cn_ns claimed_at;              /**< since when our clients are told that we have quorum */
 	cn_ns minority_at;             /**< since when our choice would cost our quorum */

@@ -86,6 +86,7 @@
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \
 	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
+	X(slow_merge_withdrawn, "a node that wakes withdraws in the middle of a slow merge") \
 	X(paused_leases_kept, "an outvoted node counts the leases from before its pause") \
 	X(impatient, "a silent member is dropped after the short patience") \
 	X(patient_alone, "a node waits for a silent member that the others have given up") \

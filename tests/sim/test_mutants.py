@@ -83,6 +83,7 @@ MUTANTS = {
     "outvoter_backs": "Q1",
     "waiver_crossed": "Q1",
     "stranger_renewed": "Q1",
+    "slow_merge_withdrawn": "Q2",
     "paused_leases_kept": "Q1",
     "long_lease_kept": "Q1",
     "proposal_shortens_grant": "Q1",

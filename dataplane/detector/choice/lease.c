@@ -117,6 +117,29 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
 	}
 }
 
+/**
+ * A patient ring takes a node back as soon as it wakes. On busy hosts the grace period is too short
+ * for that merge, and a node that withdrew in the middle of it would be dropped and held down. So
+ * the grace period begins later, by as much as the bound on two quorums allows.
+ *
+ * @param limit the latest time for that
+ */
+static void allow_merge(struct cn_detector *d, cn_ns limit, cn_ns now)
+{
+	if (d->lease_ns > d->conf.short_patience_ns && !CN_MUTANT(slow_merge_withdrawn)) {
+		d->merge_until = cn_ns_min(limit, now + d->conf.interval_ns - cn_detector_tick(d));
+	}
+}
+
+/** A grantor renews nothing until we have counted the votes of the ring that has merged us. While
+ * it has that ring it forms no other quorum, so each of its heartbeats allows more time. */
+static bool has_merged_us(const struct cn_detector *d, uint32_t idx)
+{
+	return !cn_detector_is_counted(d) && d->standing == CN_STANDING_UNBACKED &&
+	       d->merge_until >= d->unbacked_at &&
+	       cn_ring_id_equal(&d->node[idx].head.ring, &d->node[d->me].head.ring);
+}
+
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
@@ -128,9 +151,14 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (overdue && d->rule.quorate &&
 		d->node[idx].head.quorum_seq > d->node[d->me].head.ring.seq &&
 		!CN_MUTANT(paused_leases_kept)) {
+		if (d->standing == CN_STANDING_BACKED && d->merge_until < now) {
+			allow_merge(d, lease->held_until, now);
+		}
 		lease->held_until = 0;
 		end_paused_leases(d, now);
 		cn_detector_schedule(d, CN_WORK_REFRESH);
+	} else if (overdue && has_merged_us(d, idx)) {
+		allow_merge(d, CN_NEVER, now);
 	}
 	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) || overdue) {
 		return;
@@ -361,6 +389,7 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set backers = count_leases(d, now);
+	cn_ns grace_end;
 	struct cn_node_set members = cn_detector_members(d);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
 	bool backed = cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
@@ -377,12 +406,12 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 		d->unbacked_at = d->standing == CN_STANDING_BACKED ? now : d->unbacked_at;
 		move_standing(d, CN_STANDING_ON_TOO_FEW);
 	}
-	if (d->standing == CN_STANDING_UNBACKED &&
-		cn_detector_awaits(d, d->unbacked_at + grace(d), now)) {
+	grace_end = CN_MAX(d->unbacked_at, d->merge_until) + grace(d);
+	if (d->standing == CN_STANDING_UNBACKED && cn_detector_awaits(d, grace_end, now)) {
 		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
 	} else if (d->standing == CN_STANDING_UNBACKED) {
 		move_standing(d, CN_STANDING_ON_GRACE_OVER);
-		d->withdrawn_at = d->unbacked_at + grace(d);
+		d->withdrawn_at = grace_end;
 		d->stats.withdrawn++;
 	}
 	drop_admission(d, now);

@@ -242,6 +242,25 @@ static void play_saved_guest(struct cn_untidy *u)
 	}
 }
 
+/** Node 1 wakes after it was dropped, among busy hosts. The merged ring takes most of an interval
+ * to form, and several to synchronise. Node 1 keeps its quorum and its place, as on Corosync. */
+static void play_slow_merge_after_pause(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_voter *woken = &u->votes.voter[NODE_1];
+	const uint64_t before = woken->forming.seq;
+
+	cn_untidy_freeze(u, NODE_1, o->patience * 3 / 2);
+	pass(u, o->patience * 3 / 2);
+	cn_untidy_hang(u, NODE_2, o->interval * 3 / 4);
+	AWAIT(u, woken->forming.seq != before);
+	cn_untidy_hang(u, NODE_2, 3 * o->interval);
+	for (uint32_t i = 0; i < 16; i++) {
+		pass(u, o->interval / 2);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -272,6 +291,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(late_return, 4, CN_UNTIDY_LAST_MAN, patient),
 	CN_PLAY(restart_with_most_votes, 2, CN_UNTIDY_HEAVY_FIRST, patient),
 	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, patient),
+	CN_PLAY(slow_merge_after_pause, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(slow_merge_after_pause, 5, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

@@ -4,6 +4,9 @@ executable('zero_copy', 'zero_copy.c', dependencies: dep_libcpg)
 executable('text_log', 'text_log.c', dependencies: dep_libcpg)
 executable('order_book', 'order_book.c', 'console.c', dependencies: dep_libcoronet)
 executable('block_store', 'block_store.c', 'console.c', dependencies: dep_libcoronet)
+if dep_dpdk.found()
+  executable('dpdk_feed', 'dpdk_feed.c', dependencies: [dep_libcoronet_node, dep_dpdk])
+endif
 
 # apps/disk as one file; docs/reference/disk.md has the command that builds it.
 disk_in_one_file = custom_target('replicated_disk.c', input: disk_sources,
@@ -25,6 +28,6 @@ shared_module('notice', 'notice.c',
   gnu_symbol_visibility: 'hidden',
   link_args: ['-Wl,-z,defs', '-Wl,-z,now'])
 install_data('hello_cpg.c', 'text_log.c', 'order_book.c', 'block_store.c', 'console.c', 'console.h',
-  'gateway.py', 'Gateway.java', 'drop_copy.py', 'notice.c',
+  'gateway.py', 'Gateway.java', 'drop_copy.py', 'notice.c', 'dpdk_feed.c',
   '../../controlplane/engines/engine_assert.c',
   install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')

@@ -40,6 +40,8 @@ void cn_conf_fini(struct cn_conf *c)
 		free(c->dpdk.port[i].address);
 		free(c->dpdk.port[i].gateway);
 	}
+	free(c->dpdk.eal_args);
+	free(c->dpdk.eal);
 	free(c->rdma.device);
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		free(c->nodes[i].name);

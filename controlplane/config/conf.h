@@ -172,6 +172,8 @@ struct cn_conf_port {
 	uint8_t prefix_len;              /**< bits */
 };
 
+struct cn_eal_args; /* eal_args.h */
+
 /** The dpdk section. */
 struct cn_conf_dpdk {
 	enum cn_conf_form form;
@@ -181,6 +183,9 @@ struct cn_conf_dpdk {
 	uint32_t link_switch_ms;             /**< a token without an echo takes another link */
 	int32_t control_dscp; /**< of tokens and membership packets; -1: totem.ip_dscp */
 	bool telemetry;
+	uint32_t memory_line;    /**< where memory is written; 0: nowhere */
+	char *eal_args;          /**< as written, or NULL */
+	struct cn_eal_args *eal; /**< what that says; NULL: nothing */
 	struct cn_conf_port port[CN_CONF_PORTS];
 };
 

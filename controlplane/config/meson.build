@@ -27,6 +27,8 @@ config_src = files(
   'apply/conf_timers.c',
   'apply/conf_watch.c',
   'parse/conf_tree.c',
+  'parse/eal_options.c',
+  'parse/eal_parse.c',
   'rt_budget.c',
   'schema/schema.c',
   'schema/schema_doc.c',

@@ -45,6 +45,7 @@ dep_socket = declare_dependency(include_directories: root_inc,
 
 registry_lib = static_library('transport',
   'direct_sockets.c',
+  'dpdk_copies.c',
   'knet/kernel.c',
   'knet/kernel_rx.c',
   'knet/kernel_tx.c',
@@ -53,7 +54,8 @@ registry_lib = static_library('transport',
   'udp/udp_rx.c',
   'udp/udp_sock.c',
   'udp/udp_tx.c',
-  c_args: [transport_version, '-DCN_TRANSPORT_DIR="' + transport_dir + '"'],
+  c_args: [transport_version, '-DCN_TRANSPORT_DIR="' + transport_dir + '"',
+    '-DCN_DPDK_VERSION="' + (dep_dpdk_flags.found() ? dep_dpdk_flags.version() : '') + '"'],
   include_directories: root_inc,
   dependencies: [dep_rings, dep_knet, dep_socket])
 # A sanitizer calls dlopen() from its own library, for which only the older DT_RPATH counts.

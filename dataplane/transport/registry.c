@@ -5,6 +5,7 @@
  * them through the program's run path, which meson sets for the build tree and for the
  * installation.
  */
+#include "dataplane/transport/dpdk_copies.h"
 #include "dataplane/transport/knet/kernel_ops.h"
 #include "dataplane/transport/module.h"
 #include "dataplane/transport/transport.h"
@@ -80,6 +81,9 @@ const struct cn_transport_ops *cn_registry_load(const char *name, char *errbuf, 
 	}
 	if (strcmp(name, "knet") == 0) {
 		return &cn_knet_kernel_ops;
+	}
+	if (strcmp(name, "dpdk") == 0 && cn_dpdk_copies_conflict(CN_DPDK_VERSION, errbuf, errlen)) {
+		return NULL;
 	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(modules); i++) {
 		if (strcmp(modules[i].name, name) == 0) {

@@ -108,6 +108,10 @@ struct cn_transport_ops {
 	int (*memory)(const struct cn_transport_conf *conf, struct cn_pool_conf *pool, char *errbuf,
 		uint32_t errlen);
 
+	/** Frees what memory() took, once the transport is closed or has failed to open, and no
+	 * frame is touched any more. NULL: it stays. @role control */
+	void (*release)(void);
+
 	/**
 	 * Opens the transport. An interface that is not up yet is no error: the transport starts in
 	 * CN_LINK_DOWN and binds when check() finds the address.

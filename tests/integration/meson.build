@@ -40,3 +40,29 @@ executable('service_sample', 'programs/service_sample.c',
   dependencies: [dep_assert_abort, dep_service])
 executable('durable_calls', 'programs/durable_calls.c', dependencies: [dep_libcoronet, dep_threads])
 executable('replica_replay', 'programs/replica_replay.c', dependencies: dep_libcoronet)
+
+# Applications with a DPDK of their own, for dpdk/test_dpdk_guest.py.
+if dep_dpdk.found()
+  dpdk_headers = dep_dpdk_flags.partial_dependency(compile_args: true, includes: true)
+  executable('dpdk_host', 'programs/dpdk_host.c', 'programs/dpdk_app.c',
+    include_directories: root_inc,
+    dependencies: [dep_libcoronet_node, dep_dpdk, dep_threads,
+      cc.find_library('dl', required: false)])
+  executable('dpdk_copy_other', 'programs/dpdk_copy.c',
+    dependencies: [dep_libcoronet_node, dpdk_headers],
+    link_with: shared_library('rte_eal', 'programs/dpdk_other.c', name_suffix: 'so.other',
+      dependencies: dpdk_headers))
+  # The static EAL alone, with what any release or distribution makes it need.
+  dpdk_static = []
+  foreach part : ['eal', 'argparse', 'telemetry', 'kvargs', 'log']
+    dpdk_static += cc.find_library('rte_' + part, dirs: dep_dpdk_flags.get_variable('libdir'),
+      static: true, required: false)
+  endforeach
+  foreach name : ['archive', 'bsd', 'dl', 'm', 'numa']
+    dpdk_static += cc.find_library(name, required: false)
+  endforeach
+  foreach name, exports : dpdk_static[0].found() ? {'static': true, 'hidden': false} : {}
+    executable('dpdk_copy_' + name, 'programs/dpdk_copy.c', export_dynamic: exports,
+      dependencies: [dep_libcoronet_node, dpdk_headers, dpdk_static, dep_threads])
+  endforeach
+endif

@@ -102,6 +102,8 @@ EXCEPTIONS = [
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),
+    ("controlplane/config/parse", "dataplane/transport/dpdk/eal_args.h",
+     "what dpdk.eal_args is read into; needs no DPDK"),
     ("controlplane/config/apply", "dataplane/transport/dpdk/device_name.h",
      "one reading of dpdk.port.device; needs no DPDK"),
     ("controlplane/cmap", "controlplane/engines/map.h",

@@ -339,8 +339,8 @@ SUITES = {suite.name: suite for stage in STAGES for suite in stage}
 
 
 def needs_hugepages(session, suite):
-    """Whether the suite runs the replicas' scripts, some of whose parts need hugepages."""
-    return suite.name == "replicas" or (suite.name == "asan" and session.full)
+    """Whether the suite runs scripts of which some parts need hugepages."""
+    return suite.name in ("replicas", "dpdk") or (suite.name == "asan" and session.full)
 
 
 def start_stage(session, selected):

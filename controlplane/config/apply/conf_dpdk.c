@@ -4,11 +4,14 @@
  */
 #include "controlplane/config/apply/conf_dpdk.h"
 
+#include "controlplane/config/parse/eal_parse.h"
 #include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/integer.h"
 #include "rings/base/key_name.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 /** Network of a port whose address has no prefix length [bits]. */
@@ -89,6 +92,57 @@ static void read_addresses(struct cn_conf_job *j, unsigned i)
 	}
 }
 
+/** --socket-mem takes the place of dpdk.memory, also in the checks of the host's hugepages. */
+static void take_socket_memory(struct cn_conf_job *j)
+{
+	const struct cn_schema_row *row = cn_schema_find("dpdk.memory");
+	struct cn_conf_dpdk *d = &j->c->dpdk;
+
+	if (d->eal->memory_mib < row->min || d->eal->memory_mib > row->max) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "dpdk.eal_args",
+			"eal_args: --socket-mem adds up to %u MiB: expected %u to %u",
+			d->eal->memory_mib, (unsigned)row->min, (unsigned)row->max);
+		return;
+	}
+	if (d->memory_line != 0 && d->memory_mib != d->eal->memory_mib) {
+		cn_conf_job_warn(j, "dpdk.memory",
+			"memory has no effect beside the %u MiB of --socket-mem in eal_args: "
+			"remove it",
+			d->eal->memory_mib);
+	}
+	d->memory_mib = d->eal->memory_mib;
+}
+
+static int read_eal_args(struct cn_conf_job *j)
+{
+	struct cn_conf_dpdk *d = &j->c->dpdk;
+	char why[256];
+
+	if (d->eal_args == NULL || j->c->totem.transport != CN_CONF_DPDK) {
+		return 0;
+	}
+	d->eal = calloc(1, sizeof *d->eal);
+	if (d->eal == NULL) {
+		return -ENOMEM;
+	}
+	if (cn_eal_parse(d->eal_args, why, sizeof why, d->eal) != 0) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "dpdk.eal_args", "eal_args: %s", why);
+		return 0;
+	}
+	d->eal->line = line_of(j, "dpdk.eal_args");
+	for (uint32_t i = 0; i < d->eal->n && d->hugepages == CN_CONF_HUGEPAGES_NO; i++) {
+		if (d->eal->arg[i].needs_hugepages) {
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "dpdk.eal_args",
+				"eal_args: %s needs hugepages, but dpdk.hugepages is no",
+				d->eal->arg[i].text);
+		}
+	}
+	if (d->eal->memory_mib != 0) {
+		take_socket_memory(j);
+	}
+	return 0;
+}
+
 int cn_conf_dpdk_apply(struct cn_conf_job *j)
 {
 	static const char prefix[] = "dpdk.port.";
@@ -117,10 +171,11 @@ int cn_conf_dpdk_apply(struct cn_conf_job *j)
 		}
 	}
 	j->c->dpdk.hugepages_line = line_of(j, "dpdk.hugepages");
+	j->c->dpdk.memory_line = line_of(j, "dpdk.memory");
 	for (unsigned i = 0; i < CN_CONF_PORTS; i++) {
 		read_addresses(j, i);
 	}
-	return 0;
+	return read_eal_args(j);
 }
 
 bool cn_conf_dpdk_is_local(const struct cn_conf *c, const union cn_conf_sockaddr *a)

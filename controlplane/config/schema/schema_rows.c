@@ -586,6 +586,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"forward them before data."},
 	{"dpdk.telemetry", BOOL(NO_YES), RESTART, CONF(dpdk.telemetry), .deflt = "no",
 		.help = "Open DPDK's telemetry socket."},
+	{"dpdk.eal_args", STR, RESTART, CONF(dpdk.eal_args), .deflt_doc = "none",
+		FLAGS(BARE | HASH),
+		.help = "Further arguments for DPDK, like `--iova-mode=va --socket-mem 0,512`. "
+			"Those that contradict the daemon's own are refused."},
 	{"dpdk.port.#.device", STR, RESTART, PORT(device), .deflt_doc = "none, must be written",
 		FLAGS(BARE | HASH),
 		.help = "A network interface like `eth0`, which the node shares with the kernel "

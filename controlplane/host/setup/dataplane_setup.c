@@ -687,7 +687,6 @@ void cn_planes_close(struct cn_planes *p)
 	if (p->transport != NULL) {
 		p->transport_ops->close(p->transport);
 	}
-	cn_uplink_fini(&p->uplink);
 	cn_channel_close(p->channel);
 	free(p->snapshots);
 	/* Frames that were under way between the planes die with their pools. */
@@ -697,6 +696,7 @@ void cn_planes_close(struct cn_planes *p)
 	if (p->pool_control != NULL) {
 		(void)cn_pool_fini(p->pool_control);
 	}
+	cn_uplink_fini(&p->uplink);
 	cn_planes_page_close(&p->stats);
 	cn_planes_page_close(&p->ipc);
 	cn_arena_close(p->arena);

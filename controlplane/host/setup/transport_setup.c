@@ -53,6 +53,8 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 		.hugepages = pages[c->hugepages],
 		.file = u->conf->file,
 		.hugepages_line = c->hugepages_line,
+		.memory_line = c->memory_line,
+		.eal_args = c->eal,
 		.telemetry = c->telemetry,
 		.has_control_dscp = c->control_dscp >= 0,
 		.control_dscp = (uint8_t)CN_MAX(c->control_dscp, 0),
@@ -241,6 +243,7 @@ int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 	}
 	if (u->ops->memory != NULL && rc == 0) {
 		(void)snprintf(u->memory, sizeof u->memory, "%s", errbuf);
+		u->release = u->ops->release;
 	}
 	return rc != 0 && fall_back(u, errbuf) ? 0 : rc;
 }
@@ -277,6 +280,10 @@ void cn_uplink_fini(struct cn_uplink *u)
 {
 	free(u->peers);
 	u->peers = NULL;
+	if (u->release != NULL) {
+		u->release();
+		u->release = NULL;
+	}
 }
 
 enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf)

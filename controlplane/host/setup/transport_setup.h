@@ -25,8 +25,9 @@ struct cn_uplink {
 	struct cn_rdma_conf rdma;
 	struct cn_links_conf links;
 	struct cn_peer *peers;
-	bool fell_back;   /**< the kernel's UDP serves instead */
-	char memory[192]; /**< description of its own memory for frames; empty: none */
+	bool fell_back;        /**< the kernel's UDP serves instead */
+	char memory[192];      /**< description of its own memory for frames; empty: none */
+	void (*release)(void); /**< frees that memory, also after a fallback; or NULL */
 };
 
 /** What a configuration does not say. */
@@ -87,7 +88,7 @@ enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf);
 /** Logs what the device of an open transport has reported since the last call. @role control */
 void cn_uplink_log(const struct cn_uplink *u, struct cn_transport *t);
 
-/** Frees what is its own; a zeroed one is fine. @role control */
+/** Frees what is its own, with the memory of the frames; a zeroed one is fine. @role control */
 void cn_uplink_fini(struct cn_uplink *u);
 
 #endif

@@ -5,6 +5,7 @@
 #include "dataplane/transport/dpdk/devwatch.h"
 
 #include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/ethdev.h"
 #include "rings/wake/thread.h"
@@ -130,7 +131,8 @@ static void run_timer(struct rte_timer *timer)
 }
 
 /** ena detects faults in a timer. It belongs to the lcore that started the device: the main one at
- * first, ours after a reset. rte_timer_manage() would run only the latter. */
+ * first, ours after a reset. rte_timer_manage() would run only the latter. In an application's DPDK
+ * this thread is no lcore, and the timers are the application's to run. */
 static void run_timers(void)
 {
 	unsigned lcores[] = {rte_get_main_lcore(), rte_lcore_id()};
@@ -165,7 +167,7 @@ static void *run(void *arg)
 
 	(void)pthread_setname_np(pthread_self(), "coronet-watch");
 	be_ordinary();
-	(void)rte_thread_register(); /* fails only if DPDK's 128 lcores are taken */
+	cn_eal_register_thread();
 	/* It may also be interrupted. */
 	for (uint32_t turn = 0; poll(&quit, 1, pause_ms) <= 0; turn++) {
 		struct cn_dpdk_port *p = &w->ports[turn % w->n];
@@ -180,7 +182,7 @@ static void *run(void *arg)
 			cn_devwatch_ask_link(p);
 		}
 	}
-	rte_thread_unregister();
+	cn_eal_unregister_thread();
 	return NULL;
 }
 

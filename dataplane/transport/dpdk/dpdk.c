@@ -8,6 +8,7 @@
 #include "dataplane/transport/dpdk/dpdk_knet.h"
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
+#include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
@@ -18,7 +19,6 @@
 
 #include <errno.h>
 #include <rte_errno.h>
-#include <rte_lcore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,6 +59,17 @@ static int take_interfaces(const struct cn_transport_conf *conf, char *errbuf, u
 	return 0;
 }
 
+/** The ports go first, because their queues may hold buffers. Buffers that a port has handed to the
+ * application stay valid until the next start. */
+static void dpdk_release(void)
+{
+	release_interfaces();
+	cn_eal_guest_leave();
+	if (!cn_eal_guest_lends_buffers() || cn_mempool_is_idle(&memory)) {
+		cn_mempool_close(&memory);
+	}
+}
+
 static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
@@ -74,7 +85,7 @@ static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 	if (rc == 0) {
 		cn_mempool_describe(&memory, errbuf, errlen);
 	} else {
-		release_interfaces();
+		dpdk_release();
 	}
 	return rc;
 }
@@ -138,6 +149,7 @@ static void dpdk_close(struct cn_transport *t)
 		cn_nic_close(&t->port[i]);
 	}
 	release_interfaces();
+	cn_eal_guest_leave();
 	free(t);
 }
 
@@ -205,19 +217,6 @@ static void remark_netmtu(const struct cn_transport *t, char *errbuf, uint32_t e
 	}
 }
 
-/** Who left the choice to us is told when it costs speed. */
-static void remark_pages(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
-{
-	size_t n = strlen(errbuf);
-
-	if (conf->hugepages == CN_DPDK_HUGEPAGES_AUTO && !cn_eal_has_hugepages()) {
-		(void)snprintf(errbuf + n, errlen - n,
-			"%spacket buffers use normal pages, because fewer hugepages are free than "
-			"the %u MiB of dpdk.memory",
-			n != 0 ? "; " : "", conf->memory_mib);
-	}
-}
-
 static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport **ret, char *errbuf,
 	uint32_t errlen)
 {
@@ -269,7 +268,7 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 	}
 	cn_capture_init(t);
 	remark_netmtu(t, errbuf, errlen);
-	remark_pages(conf->dpdk, errbuf, errlen);
+	cn_eal_remark(conf->dpdk, errbuf, errlen);
 	*ret = t;
 	return 0;
 }
@@ -377,9 +376,7 @@ static void register_thread(struct cn_transport *t)
 {
 	if (!t->registered) {
 		t->registered = true;
-		if (rte_lcore_id() == LCORE_ID_ANY) {
-			(void)rte_thread_register(); /* it works without, only slower */
-		}
+		cn_eal_register_thread();
 	}
 }
 
@@ -593,6 +590,7 @@ static void dpdk_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 static const struct cn_transport_ops ops = {
 	.name = "dpdk",
 	.memory = dpdk_memory,
+	.release = dpdk_release,
 	.open = dpdk_open,
 	.close = dpdk_close,
 	.caps = dpdk_caps,

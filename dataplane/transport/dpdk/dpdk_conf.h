@@ -15,7 +15,8 @@
 /** Longest device with its arguments [bytes]. */
 #define CN_DPDK_DEVICE_MAX 492u
 
-struct cn_xdp; /* xdp/xdp.h */
+struct cn_eal_args; /* eal_args.h */
+struct cn_xdp;      /* xdp/xdp.h */
 
 /** Whether hugepages are taken. */
 enum cn_dpdk_hugepages { CN_DPDK_HUGEPAGES_AUTO, CN_DPDK_HUGEPAGES_YES, CN_DPDK_HUGEPAGES_NO };
@@ -47,12 +48,14 @@ struct cn_dpdk_conf {
 	enum cn_dpdk_hugepages hugepages;
 	const char *file;        /**< the configuration's, for errors; outlives the transport */
 	uint32_t hugepages_line; /**< where `hugepages` stands in it; 0: nowhere */
-	bool telemetry;          /**< open DPDK's telemetry socket */
-	bool active;             /**< link_mode: frames take every link, not one of them */
-	cn_ns switch_ns;         /**< silence after which a token takes another link; 0: default */
-	int priority;            /**< SCHED_RR of the ports' threads; 0: none */
-	bool has_control_dscp;   /**< false: tokens and membership packets have the DSCP of data */
-	uint8_t control_dscp;    /**< 0 to 63 */
+	uint32_t memory_line;    /**< where `memory` stands; 0: nowhere */
+	const struct cn_eal_args *eal_args; /**< NULL: none. Read until the transport is open */
+	bool telemetry;                     /**< open DPDK's telemetry socket */
+	bool active;           /**< link_mode: frames take every link, not one of them */
+	cn_ns switch_ns;       /**< silence after which a token takes another link; 0: default */
+	int priority;          /**< SCHED_RR of the ports' threads; 0: none */
+	bool has_control_dscp; /**< false: tokens and membership packets have the DSCP of data */
+	uint8_t control_dscp;  /**< 0 to 63 */
 	uint32_t n_ports;
 	struct cn_dpdk_port_conf port[CN_DPDK_PORTS];
 };

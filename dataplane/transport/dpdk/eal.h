@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * DPDK's environment: started once per process, from the configuration alone. Nothing is read from
+ * DPDK's environment. If the application of an embedded node has started it, the node is a guest
+ * there: it takes its ports and memory for its pools, and changes nothing else.
+ *
+ * Otherwise it is started once per process, from the configuration alone. Nothing is read from
  * the command line, nothing is left behind on the host: no files (in-memory), no telemetry socket
  * unless asked for, no signal handler. The calling thread keeps its processors.
  */
@@ -12,7 +15,8 @@
 
 /**
  * Starts the environment, with the devices of all ports. DPDK starts only once per process: a
- * later call, once the ports are closed, replaces the devices and keeps the other settings.
+ * later call, once the ports are closed, replaces the devices and keeps the other settings. In the
+ * application's DPDK it only takes the devices, until cn_eal_guest_leave().
  *
  * @param conf   settings; the devices' names are copied
  * @param errbuf [errlen] a sentence that names what is wrong and what helps, on failure
@@ -31,7 +35,25 @@ CN_MUST_CHECK int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, ui
  */
 void cn_eal_blame(const struct cn_dpdk_conf *conf, uint32_t line, char *errbuf, uint32_t errlen);
 
-/** Ends it. Nothing of DPDK may be used any more. @role control */
+/** Appends to the remarks in `errbuf` [errlen] the settings that do not apply. @role control */
+void cn_eal_remark(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen);
+
+/** @return true if the application has started DPDK. @role any; after cn_eal_start() */
+bool cn_eal_is_guest(void);
+
+/**
+ * Makes the calling thread an lcore, which gives it a cache of buffers. A guest does not: that
+ * would take an lcore's number, run the application's callbacks, and bar its secondary processes
+ * for good.
+ *
+ * @role any
+ */
+void cn_eal_register_thread(void);
+
+/** Undoes that, before a thread of the transport's own ends. @role any */
+void cn_eal_unregister_thread(void);
+
+/** Ends it, unless it is the application's. Nothing of it may be used any more. @role control */
 void cn_eal_stop(void);
 
 /**

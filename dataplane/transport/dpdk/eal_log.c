@@ -13,6 +13,10 @@
 #include <string.h>
 
 static FILE *stream;
+static bool is_verbose;
+/** What DPDK's log had before it was redirected. */
+static FILE *stream_before;
+static uint32_t level_before;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /** Guarded by `lock`. */
 static char buffer[CN_EAL_LOG_MAX];
@@ -38,6 +42,12 @@ static ssize_t write_stream(void *cookie, const char *text, size_t len)
 	size_t n = CN_MIN(len, sizeof message - 1);
 
 	(void)cookie;
+	if (is_verbose) {
+		(void)fwrite(text, 1, len, stderr); /* there is nobody to tell */
+		if (rte_log_cur_msg_loglevel() > (int)RTE_LOG_ERR) {
+			return (ssize_t)len;
+		}
+	}
 	memcpy(message, text, n);
 	for (size_t i = 0; i < n; i++) {
 		if ((unsigned char)message[i] < ' ') {
@@ -54,18 +64,24 @@ static ssize_t write_stream(void *cookie, const char *text, size_t len)
 	return (ssize_t)len;
 }
 
-void cn_eal_log_open(void)
+void cn_eal_log_open(bool verbose)
 {
 	if (stream == NULL) {
+		is_verbose = verbose;
+		stream_before = rte_log_get_stream() != stderr ? rte_log_get_stream() : NULL;
+		level_before = rte_log_get_global_level();
 		stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_stream});
 	}
 	(void)rte_openlog_stream(stream); /* always 0; NULL leaves DPDK on stderr */
-	rte_log_set_global_level(RTE_LOG_ERR);
+	if (!is_verbose) {
+		rte_log_set_global_level(RTE_LOG_ERR);
+	}
 }
 
 void cn_eal_log_close(void)
 {
-	(void)rte_openlog_stream(NULL); /* always 0 */
+	(void)rte_openlog_stream(stream_before); /* always 0 */
+	rte_log_set_global_level(level_before);
 	if (stream != NULL) {
 		(void)fclose(stream); /* DPDK flushes each message */
 		stream = NULL;

@@ -13,10 +13,15 @@
 /** Capacity of the buffer [bytes]. */
 #define CN_EAL_LOG_MAX 512u
 
-/** Redirects DPDK's log to the buffer, before DPDK starts. @role control */
-void cn_eal_log_open(void);
+/**
+ * Redirects DPDK's log to the buffer, before DPDK starts. An application's DPDK keeps its log.
+ *
+ * @param verbose --log-level chooses the messages. They would flood the buffer, so all go to stderr
+ * @role control
+ */
+void cn_eal_log_open(bool verbose);
 
-/** Ends the redirection. @role control */
+/** Restores the stream and the level, for an application that starts DPDK next. @role control */
 void cn_eal_log_close(void);
 
 /** Adds a message of the transport's own. Takes a lock. @role control, or helper */

@@ -7,6 +7,7 @@
 
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/eal.h"
+#include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/igmp.h"
 #include "dataplane/transport/dpdk/netdev.h"
@@ -450,5 +451,5 @@ void cn_ethdev_close(struct cn_dpdk_port *p)
 	if (p->dev.kernel_mtu != 0 && p->dev.kernel_mtu != p->dev.mtu) {
 		(void)rte_eth_dev_set_mtu(p->id, (uint16_t)p->dev.kernel_mtu);
 	}
-	(void)rte_eth_dev_close(p->id);
+	cn_eal_guest_close_port(p->id);
 }

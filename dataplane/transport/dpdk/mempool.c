@@ -41,8 +41,8 @@
  * a second port's. */
 #define THREADS (2u + CN_DPDK_PORTS)
 /** A cache is flushed when it holds half as much again. */
-#define CACHES (THREADS * CN_DPDK_CACHE * 3u / 2u)
-#define SPARE  64u
+#define CACHE_MAX (CN_DPDK_CACHE * 3u / 2u)
+#define SPARE     64u
 /** The private area of an mbuf is padded, so that received packets begin on a cache line [bytes].
  */
 #define FRAME_PRIV CN_ALIGN_UP(sizeof(struct cn_frame), (size_t)RTE_CACHE_LINE_SIZE)
@@ -53,6 +53,8 @@ _Static_assert(
 	FRAME_AT >= CN_NETWIRE_HDR_MAX && FRAME_AT <= RTE_PKTMBUF_HEADROOM, "any headers fit");
 /** Part of dpdk.memory that deep queues leave to DPDK, the drivers and reassembly [bytes]. */
 #define MEMORY_RESERVE (24u << 20)
+/** What a guest needs beyond its pools: for queues, reassembly and the ends of pages [bytes]. */
+#define GUEST_RESERVE (6u << 20)
 /** Longest buffer: DPDK counts it in 16 bits, with the room in front [bytes]. */
 #define ELEM_MAX ((UINT16_MAX - RTE_PKTMBUF_HEADROOM) / CN_CACHE_LINE * CN_CACHE_LINE)
 
@@ -61,6 +63,13 @@ _Static_assert(
 /** Its longest buffer, whose mbuf fits a page of 4 KiB. Every AF_XDP port keeps to that, so that a
  * dpdk.memory suffices with either driver [bytes]. */
 #define AF_XDP_BUFFER_MAX 3584u
+
+/** An application may poll the node from each of its lcores in turn, and every one of them keeps a
+ * cache. @return mbufs of a pool that may lie in caches */
+static uint32_t cached(void)
+{
+	return (THREADS + (cn_eal_is_guest() ? rte_lcore_count() : 0)) * CACHE_MAX;
+}
 
 static bool is_xdp(const struct cn_dpdk_port_conf *port)
 {
@@ -107,11 +116,14 @@ struct pool_want {
 };
 
 /** A stack hands out the buffers that were freed last, and so are in the CPU's cache; DPDK's
- * default ring cycles through all. Some devices want a kind of pool of their own. @return 0; -errno
- */
+ * default ring cycles through all. Some devices want a kind of pool of their own, and dpdk.eal_args
+ * may name one. The application's choice is not for us: it may be for one thread only.
+ * @return 0; -errno */
 static int choose_ops(struct rte_mempool *m)
 {
-	if (rte_mbuf_platform_mempool_ops() == NULL &&
+	bool is_named = !cn_eal_is_guest() && rte_mbuf_user_mempool_ops() != NULL;
+
+	if (!is_named && rte_mbuf_platform_mempool_ops() == NULL &&
 		rte_mempool_set_ops_byname(m, "lf_stack", NULL) == 0) {
 		return 0;
 	}
@@ -122,11 +134,15 @@ static struct rte_mempool *make_at(const struct pool_want *w, int socket)
 {
 	struct rte_pktmbuf_pool_private sizes = {
 		.mbuf_data_room_size = (uint16_t)w->room, .mbuf_priv_size = w->priv};
-	struct rte_mempool *m = rte_mempool_create_empty(w->name, w->n,
-		(uint32_t)sizeof(struct rte_mbuf) + w->priv + w->room, CN_DPDK_CACHE, sizeof sizes,
-		socket, w->any_page ? RTE_MEMPOOL_F_NO_IOVA_CONTIG : 0);
+	char name[RTE_MEMPOOL_NAMESIZE];
+	struct rte_mempool *m;
 	int rc;
 
+	/* An application's pools share the names with ours. */
+	(void)snprintf(name, sizeof name, "coronet_%s", w->name);
+	m = rte_mempool_create_empty(name, w->n,
+		(uint32_t)sizeof(struct rte_mbuf) + w->priv + w->room, CN_DPDK_CACHE, sizeof sizes,
+		socket, w->any_page ? RTE_MEMPOOL_F_NO_IOVA_CONTIG : 0);
 	if (m == NULL) {
 		return NULL;
 	}
@@ -149,7 +165,11 @@ static struct rte_mempool *make(const struct pool_want *w, char *errbuf, uint32_
 	if (m == NULL && w->socket != SOCKET_ID_ANY) {
 		m = make_at(w, SOCKET_ID_ANY); /* memory that is far is better than none */
 	}
-	if (m == NULL) {
+	if (m == NULL && rte_errno == EINVAL && rte_mbuf_user_mempool_ops() != NULL) {
+		(void)snprintf(errbuf, errlen,
+			"the mempool driver %s of --mbuf-pool-ops-name makes no pool for %s",
+			rte_mbuf_user_mempool_ops(), w->name);
+	} else if (m == NULL) {
 		(void)snprintf(errbuf, errlen,
 			"%u buffers of %u bytes for %s: %s; raise dpdk.memory, or lower "
 			"totem.window_frames",
@@ -223,7 +243,7 @@ uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool
 	uint32_t segments = segments_of(conf, pool);
 
 	return pool->n + conf->n_ports * (3 * CN_DPDK_DESCRIPTORS + segments * packets) +
-	       (conf->n_ports - 1) * 2 * segments * ring + CACHES + SPARE;
+	       (conf->n_ports - 1) * 2 * segments * ring + cached() + SPARE;
 }
 
 /** @return estimated memory of a pool [bytes] */
@@ -272,6 +292,17 @@ static uint32_t choose_depth(
 	return depth;
 }
 
+/** Tells an application how much memory the least pools take; `bytes` are their buffers. */
+static void ask_for_memory(uint64_t bytes, char *errbuf, uint32_t errlen)
+{
+	uint64_t caches = 3 * RTE_MAX_LCORE * sizeof(struct rte_mempool_cache);
+
+	(void)snprintf(errbuf, errlen,
+		"the application's DPDK has too little free memory: the node needs %llu MiB; give "
+		"DPDK more (-m, --socket-mem or hugepages), or lower totem.window_frames",
+		(unsigned long long)((bytes + caches + GUEST_RESERVE) >> 20));
+}
+
 int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen)
 {
@@ -291,10 +322,10 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	frames.room = RTE_PKTMBUF_HEADROOM + pool->elem_size;
 	frames.priv = FRAME_PRIV;
 	headers.name = "headers";
-	headers.n = sent + CACHES + SPARE;
+	headers.n = sent + cached() + SPARE;
 	headers.room = RTE_PKTMBUF_HEADROOM + CN_DPDK_SMALL;
 	pieces.name = "pieces";
-	pieces.n = (segments_of(conf, pool) + 1) * sent + CACHES + SPARE;
+	pieces.n = (segments_of(conf, pool) + 1) * sent + cached() + SPARE;
 	*ret = (struct cn_dpdk_memory){
 		.source = {.take = source_take, .give = source_give, .env = ret},
 		.elem_size = pool->elem_size,
@@ -310,8 +341,14 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 		if (ret->pieces != NULL) {
 			break;
 		}
+		bool lacks_memory = rte_errno == ENOMEM;
 		cn_mempool_close(ret);
 		if (ret->rx_depth <= CN_DPDK_DESCRIPTORS) {
+			if (lacks_memory && cn_eal_is_guest()) {
+				ask_for_memory(
+					bytes_of(&frames) + bytes_of(&headers) + bytes_of(&pieces),
+					errbuf, errlen);
+			}
 			return -ENOMEM;
 		}
 	}
@@ -344,10 +381,17 @@ void cn_mempool_describe(const struct cn_dpdk_memory *m, char *buf, uint32_t len
 	size_t size = size_of(m->frames) + size_of(m->headers) + size_of(m->pieces);
 
 	(void)snprintf(buf, len,
-		"DPDK's: (%u in the pool + %u in flight) x %u bytes + %u headers + %u fragments, "
+		"%sDPDK's: (%u in the pool + %u in flight) x %u bytes + %u headers + %u fragments, "
 		"%zu KiB of %s",
-		m->n_pool, m->n_frames - m->n_pool, m->elem_size, m->headers->size, m->pieces->size,
+		cn_eal_is_guest() ? "shared with the application, " : "", m->n_pool,
+		m->n_frames - m->n_pool, m->elem_size, m->headers->size, m->pieces->size,
 		size / 1024, cn_eal_has_hugepages() ? "hugepages" : "normal pages");
+}
+
+bool cn_mempool_is_idle(const struct cn_dpdk_memory *m)
+{
+	return m->pieces == NULL || (rte_mempool_full(m->frames) && rte_mempool_full(m->headers) &&
+					    rte_mempool_full(m->pieces));
 }
 
 void cn_mempool_close(struct cn_dpdk_memory *m)

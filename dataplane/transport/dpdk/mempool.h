@@ -47,6 +47,8 @@ CN_MUST_CHECK int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_poo
 	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen);
 /** Describes what was allocated, in the formula's terms. @role control */
 void cn_mempool_describe(const struct cn_dpdk_memory *m, char *buf, uint32_t len);
+/** @return true if nobody holds a buffer of it. @role control */
+bool cn_mempool_is_idle(const struct cn_dpdk_memory *m);
 /** Frees it. @role control */
 void cn_mempool_close(struct cn_dpdk_memory *m);
 

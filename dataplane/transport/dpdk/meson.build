@@ -27,6 +27,7 @@ if dep_dpdk.found()
     'drivers.c',
     'eal.c',
     'eal_device.c',
+    'eal_guest.c',
     'eal_log.c',
     'eal_memory.c',
     'ethdev.c',

@@ -6,6 +6,7 @@
  */
 #include "dataplane/transport/dpdk/pump.h"
 
+#include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "rings/base/assert.h"
 #include "rings/ring/spsc.h"
@@ -15,7 +16,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <rte_lcore.h>
 #include <rte_pause.h>
 #include <sched.h>
 #include <stdio.h>
@@ -127,7 +127,7 @@ static void *run(void *arg)
 	uint32_t spins = 0;
 
 	(void)pthread_setname_np(pthread_self(), "coronet-port");
-	(void)rte_thread_register(); /* it works without, only slower */
+	cn_eal_register_thread();
 	while (__atomic_load_n(&u->quit, __ATOMIC_RELAXED) == 0) {
 		uint32_t work = send_burst(u);
 		work += receive_burst(u);
@@ -135,7 +135,7 @@ static void *run(void *arg)
 			idle(u, &spins);
 		}
 	}
-	rte_thread_unregister();
+	cn_eal_unregister_thread();
 	return NULL;
 }
 

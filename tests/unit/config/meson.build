@@ -1,5 +1,6 @@
 foreach name : ['conf_parse', 'conf_tree', 'schema', 'conf_apply', 'conf_local', 'conf_diff',
-  'conf_crypto', 'conf_digest', 'conf_dpdk', 'conf_job', 'conf_rdma', 'conf_reload', 'cgroup']
+  'conf_crypto', 'conf_digest', 'conf_dpdk', 'conf_job', 'conf_rdma', 'conf_reload', 'cgroup',
+  'eal_parse']
   test('config_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_config, dep_fake_host]), suite: 'unit')
 endforeach

@@ -27,6 +27,7 @@
 #define DEVICE      "device: net_af_packet0,iface=eth0\n"
 #define ADDRESS     "address: 10.77.0.2/24\n"
 #define DEVICE2     "device: net_af_packet1,iface=eth1\n"
+#define ANY_PORT    "port {\n" DEVICE ADDRESS "}\n"
 /* Two links; link_mode is line 5. */
 #define TWO(mode)                                                                                \
 	"totem {\nversion: 2\ncluster_name: held\ntransport: dpdk\nlink_mode: " mode             \
@@ -68,6 +69,9 @@ static void dpdk__wrong__line_and_remedy(void **state)
 		{PORT(DEVICE ADDRESS "gateway: router\n"), 20, "gateway is \"router\""},
 		{PORT(DEVICE ADDRESS "gateway: fd77::1\n"), 20, "both must be IPv4"},
 		{PORT(DEVICE ADDRESS "vlan: 4095\n"), 20, "4094"},
+		{DPDK("eal_args: -n 4 -l 1\n" ANY_PORT), 17, "eal_args: -l (--lcores) is refused"},
+		{DPDK("eal_args: --socket-mem 8,8\n" ANY_PORT), 17, "adds up to 16 MiB"},
+		{DPDK("hugepages: no\neal_args: --legacy-mem\n" ANY_PORT), 18, "needs hugepages"},
 		{PORT(DEVICE ADDRESS "mtu: 500\n"), 20, "1280"},
 		{PORT(DEVICE ADDRESS "queues: 3\n"), 20, "2"},
 		{PORT(DEVICE ADDRESS "idle: sleep\n"), 20, "spin, yield or block"},

@@ -133,7 +133,7 @@ void fixture_open(struct fixture *x)
 
 void fixture_close(struct fixture *x)
 {
-	static const char *const pools[] = {"frames", "headers", "pieces"};
+	static const char *const pools[] = {"coronet_frames", "coronet_headers", "coronet_pieces"};
 
 	cn_dpdk_ops->close(x->t);
 	x->t = NULL;

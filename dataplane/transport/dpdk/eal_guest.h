@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The node's ports in a DPDK that the application has started.
+ *
+ * A port that the application has probed is borrowed. It is never closed, because a closed port is
+ * gone for its lender too. Any other device is probed here, and removed again. Both kinds have the
+ * owner "coronet" meanwhile, so that the application's RTE_ETH_FOREACH_DEV() skips them.
+ */
+#ifndef CN_EAL_GUEST_H
+#define CN_EAL_GUEST_H
+
+#include "dataplane/transport/dpdk/dpdk_conf.h"
+#include "rings/base/bits.h"
+
+/**
+ * Takes the devices of all ports. A port that has an owner, or is started, is refused untouched.
+ *
+ * @param conf     settings, whose ports have passed cn_eal_device_check()
+ * @param errbuf   [errlen] the device, the cause and the remedy, on failure
+ * @param ret_line line of that device, on failure
+ * @return 0; -errno, and nothing is taken
+ * @role control
+ */
+CN_MUST_CHECK int cn_eal_guest_join(
+	const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen, uint32_t *ret_line);
+
+/**
+ * Removes the devices that were probed, and gives the others back: stopped, without queues, filters
+ * or an owner. Does nothing unless the node has joined.
+ *
+ * @role control; the pools of the ports' queues still exist
+ */
+void cn_eal_guest_leave(void);
+
+/** Closes a stopped port, unless it is borrowed. Also for the node's own DPDK. @role control */
+void cn_eal_guest_close_port(uint16_t id);
+
+/** @return a borrowed device whose written arguments do not apply, or NULL. @role control */
+const char *cn_eal_guest_unused_arguments(void);
+
+/** @return true if a port of the last join hands its buffers on to the application. @role control
+ */
+bool cn_eal_guest_lends_buffers(void);
+
+#endif

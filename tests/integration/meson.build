@@ -52,9 +52,10 @@ if dep_dpdk.found()
     dependencies: [dep_libcoronet_node, dpdk_headers],
     link_with: shared_library('rte_eal', 'programs/dpdk_other.c', name_suffix: 'so.other',
       dependencies: dpdk_headers))
-  # The static EAL alone, with what any release or distribution makes it need.
+  # The static EAL, with what any release or distribution makes it need, and librte_ring, of which
+  # a second copy aborts the process.
   dpdk_static = []
-  foreach part : ['eal', 'argparse', 'telemetry', 'kvargs', 'log']
+  foreach part : ['ring', 'eal', 'argparse', 'telemetry', 'kvargs', 'log']
     dpdk_static += cc.find_library('rte_' + part, dirs: dep_dpdk_flags.get_variable('libdir'),
       static: true, required: false)
   endforeach
@@ -63,6 +64,7 @@ if dep_dpdk.found()
   endforeach
   foreach name, exports : dpdk_static[0].found() ? {'static': true, 'hidden': false} : {}
     executable('dpdk_copy_' + name, 'programs/dpdk_copy.c', export_dynamic: exports,
+      link_args: '-Wl,-u,rte_ring_create',
       dependencies: [dep_libcoronet_node, dpdk_headers, dpdk_static, dep_threads])
   endforeach
 endif

@@ -176,6 +176,9 @@ static int open_ports(struct cn_transport *t, char *errbuf, uint32_t errlen)
 				   : &p->conf->group,
 			errbuf, errlen);
 		if (rc != 0) {
+			if (rc == -ENOMEM) {
+				cn_mempool_ask_for_more(t->mem, errbuf, errlen);
+			}
 			cn_eal_blame(&t->dpdk, p->conf->line, errbuf, errlen);
 			return rc;
 		}

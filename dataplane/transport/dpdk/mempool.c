@@ -53,8 +53,8 @@ _Static_assert(
 	FRAME_AT >= CN_NETWIRE_HDR_MAX && FRAME_AT <= RTE_PKTMBUF_HEADROOM, "any headers fit");
 /** Part of dpdk.memory that deep queues leave to DPDK, the drivers and reassembly [bytes]. */
 #define MEMORY_RESERVE (24u << 20)
-/** What a guest needs beyond its pools: for queues, reassembly and the ends of pages [bytes]. */
-#define GUEST_RESERVE (6u << 20)
+/** What a guest needs beyond its buffers: for caches, queues and reassembly [bytes]. */
+#define GUEST_RESERVE (3 * sizeof(struct rte_mempool_cache) * RTE_MAX_LCORE + (6u << 20))
 /** Longest buffer: DPDK counts it in 16 bits, with the room in front [bytes]. */
 #define ELEM_MAX ((UINT16_MAX - RTE_PKTMBUF_HEADROOM) / CN_CACHE_LINE * CN_CACHE_LINE)
 
@@ -292,15 +292,17 @@ static uint32_t choose_depth(
 	return depth;
 }
 
-/** Tells an application how much memory the least pools take; `bytes` are their buffers. */
-static void ask_for_memory(uint64_t bytes, char *errbuf, uint32_t errlen)
+void cn_mempool_ask_for_more(const struct cn_dpdk_memory *m, char *errbuf, uint32_t errlen)
 {
-	uint64_t caches = 3 * RTE_MAX_LCORE * sizeof(struct rte_mempool_cache);
+	size_t at = strlen(errbuf);
 
-	(void)snprintf(errbuf, errlen,
-		"the application's DPDK has too little free memory: the node needs %llu MiB; give "
-		"DPDK more (-m, --socket-mem or hugepages), or lower totem.window_frames",
-		(unsigned long long)((bytes + caches + GUEST_RESERVE) >> 20));
+	if (cn_eal_is_guest()) {
+		(void)snprintf(errbuf + at, errlen - at,
+			"%sthe application's DPDK has too little free memory: the node needs %u "
+			"MiB; give DPDK more (-m, --socket-mem or hugepages), or lower "
+			"totem.window_frames",
+			at != 0 ? "; " : "", m->need_mib);
+	}
 }
 
 int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
@@ -335,6 +337,9 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	for (;; ret->rx_depth /= 2) {
 		frames.n = cn_mempool_frames(conf, pool) + extra_frames(conf, ret->rx_depth);
 		ret->n_frames = frames.n;
+		ret->need_mib = (uint32_t)((bytes_of(&frames) + bytes_of(&headers) +
+						   bytes_of(&pieces) + GUEST_RESERVE) >>
+					   20);
 		ret->frames = make(&frames, errbuf, errlen);
 		ret->headers = ret->frames != NULL ? make(&headers, errbuf, errlen) : NULL;
 		ret->pieces = ret->headers != NULL ? make(&pieces, errbuf, errlen) : NULL;
@@ -345,9 +350,8 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 		cn_mempool_close(ret);
 		if (ret->rx_depth <= CN_DPDK_DESCRIPTORS) {
 			if (lacks_memory && cn_eal_is_guest()) {
-				ask_for_memory(
-					bytes_of(&frames) + bytes_of(&headers) + bytes_of(&pieces),
-					errbuf, errlen);
+				errbuf[0] = '\0'; /* dpdk.memory would not help */
+				cn_mempool_ask_for_more(ret, errbuf, errlen);
 			}
 			return -ENOMEM;
 		}

@@ -21,6 +21,7 @@ struct cn_dpdk_memory {
 	uint32_t rx_depth; /**< descriptors of a receive queue that there are mbufs for */
 	uint32_t n_frames; /**< mbufs in `frames` */
 	uint32_t n_pool;   /**< those that the data plane's pool may hold */
+	uint32_t need_mib; /**< free memory of an application's DPDK that suffices for all that */
 };
 
 /**
@@ -45,6 +46,9 @@ uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool
  */
 CN_MUST_CHECK int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen);
+/** In an application's DPDK, appends to an error [errlen] how much memory is needed. @role control
+ */
+void cn_mempool_ask_for_more(const struct cn_dpdk_memory *m, char *errbuf, uint32_t errlen);
 /** Describes what was allocated, in the formula's terms. @role control */
 void cn_mempool_describe(const struct cn_dpdk_memory *m, char *buf, uint32_t len);
 /** @return true if nobody holds a buffer of it. @role control */

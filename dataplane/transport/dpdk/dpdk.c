@@ -64,7 +64,7 @@ static int take_interfaces(const struct cn_transport_conf *conf, char *errbuf, u
 static void dpdk_release(void)
 {
 	release_interfaces();
-	cn_eal_guest_leave();
+	cn_eal_guest_leave(memory.frames);
 	if (!cn_eal_guest_lends_buffers() || cn_mempool_is_idle(&memory)) {
 		cn_mempool_close(&memory);
 	}
@@ -149,7 +149,7 @@ static void dpdk_close(struct cn_transport *t)
 		cn_nic_close(&t->port[i]);
 	}
 	release_interfaces();
-	cn_eal_guest_leave();
+	cn_eal_guest_leave(memory.frames);
 	free(t);
 }
 

@@ -2,6 +2,7 @@
 /* The node's ports in the application's DPDK; see eal_guest.h. */
 #include "dataplane/transport/dpdk/eal_guest.h"
 
+#include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/eal_device.h"
 
 #include <errno.h>
@@ -181,7 +182,7 @@ static int probe(const struct cn_eal_device *d, char *errbuf, uint32_t errlen)
 int cn_eal_guest_join(
 	const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen, uint32_t *ret_line)
 {
-	cn_eal_guest_leave();
+	cn_eal_guest_leave(NULL); /* of a start that has opened no port */
 	cn_eal_device_list(conf, &guest.devices);
 	guest.unused_arguments = NULL;
 	guest.lends_buffers = false;
@@ -196,7 +197,7 @@ int cn_eal_guest_join(
 		int rc = id != NO_PORT ? borrow(d, port->device, id, errbuf, errlen)
 				       : probe(d, errbuf, errlen);
 		if (rc != 0) {
-			cn_eal_guest_leave();
+			cn_eal_guest_leave(NULL);
 			*ret_line = port->line;
 			return rc;
 		}
@@ -219,11 +220,34 @@ static void drain(uint16_t id)
 
 /**
  * Some drivers, as tap, keep buffers in a stopped queue, and free them when the queue is set up
- * again: by then the node's pool would be gone. A configuration without receive queues releases
- * those now, and one without transmit queues the others. DPDK releases all if the driver refuses.
- * A driver may refuse each of the other calls too, and then has nothing to undo.
+ * again: by then the node's pool would be gone. DPDK has no call that only releases a queue, but a
+ * setup releases the old one before it checks the offloads, and so one with an impossible offload
+ * does just that. A configuration without queues would crash the tap of DPDK 24.11.
  */
-static void restore(const struct taken *t)
+static void release_queues(uint16_t id, struct rte_mempool *pool)
+{
+	const uint64_t impossible = UINT64_C(1) << 63;
+	struct rte_eth_dev_info info;
+
+	if (rte_eth_dev_info_get(id, &info) != 0) {
+		return; /* the device is gone */
+	}
+	for (uint16_t q = 0; q < info.nb_rx_queues; q++) {
+		uint16_t n = CN_DPDK_DESCRIPTORS;
+		(void)rte_eth_dev_adjust_nb_rx_tx_desc(id, &n, NULL); /* it has answered just now */
+		(void)rte_eth_rx_queue_setup(
+			id, q, n, 0, &(struct rte_eth_rxconf){.offloads = impossible}, pool);
+	}
+	for (uint16_t q = 0; q < info.nb_tx_queues; q++) {
+		uint16_t n = CN_DPDK_DESCRIPTORS;
+		(void)rte_eth_dev_adjust_nb_rx_tx_desc(id, NULL, &n); /* as above */
+		(void)rte_eth_tx_queue_setup(
+			id, q, n, 0, &(struct rte_eth_txconf){.offloads = impossible});
+	}
+}
+
+/** A driver may refuse each of these calls, and then has nothing to undo. */
+static void restore(const struct taken *t, struct rte_mempool *pool)
 {
 	struct rte_eth_conf conf = {.rxmode.mtu = t->mtu};
 	struct rte_flow_error error;
@@ -241,11 +265,11 @@ static void restore(const struct taken *t)
 	if (rte_eth_dev_get_mtu(t->id, &mtu) == 0 && mtu != t->mtu) {
 		(void)rte_eth_dev_set_mtu(t->id, t->mtu);
 	}
-	(void)rte_eth_dev_configure(t->id, 0, 1, &conf);
-	(void)rte_eth_dev_configure(t->id, 1, 0, &conf);
+	release_queues(t->id, pool);
+	(void)rte_eth_dev_configure(t->id, 1, 1, &conf);
 }
 
-void cn_eal_guest_leave(void)
+void cn_eal_guest_leave(struct rte_mempool *pool)
 {
 	while (guest.n_taken != 0) {
 		const struct cn_eal_device *d = &guest.devices.device[--guest.n_taken];
@@ -254,7 +278,7 @@ void cn_eal_guest_leave(void)
 			(void)rte_eth_dev_stop(t->id); /* nothing can be done if these calls fail */
 		}
 		if (t->is_borrowed && guest.was_used) {
-			restore(t);
+			restore(t, pool);
 		}
 		if (t->id != NO_PORT) {
 			(void)rte_eth_dev_owner_unset(t->id, guest.owner.id);

@@ -12,6 +12,8 @@
 #include "dataplane/transport/dpdk/dpdk_conf.h"
 #include "rings/base/bits.h"
 
+struct rte_mempool;
+
 /**
  * Takes the devices of all ports. A port that has an owner, or is started, is refused untouched.
  *
@@ -28,9 +30,10 @@ CN_MUST_CHECK int cn_eal_guest_join(
  * Removes the devices that were probed, and gives the others back: stopped, without queues, filters
  * or an owner. Does nothing unless the node has joined.
  *
- * @role control; the pools of the ports' queues still exist
+ * @param pool that of the ports' receive queues; NULL if no port was opened
+ * @role control; before the pools are freed
  */
-void cn_eal_guest_leave(void);
+void cn_eal_guest_leave(struct rte_mempool *pool);
 
 /** Closes a stopped port, unless it is borrowed. Also for the node's own DPDK. @role control */
 void cn_eal_guest_close_port(uint16_t id);

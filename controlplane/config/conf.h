@@ -157,6 +157,15 @@ struct cn_conf_ipc {
 	uint32_t client_patience_ms; /**< 0: a slow client never slows the ring */
 };
 
+/** dpdk.port.fec, in the order of its words. */
+enum cn_conf_fec {
+	CN_CONF_FEC_KEEP,
+	CN_CONF_FEC_OFF,
+	CN_CONF_FEC_AUTO,
+	CN_CONF_FEC_BASER,
+	CN_CONF_FEC_RS
+};
+
 /** One port of the DPDK transport. */
 struct cn_conf_port {
 	bool configured;
@@ -166,6 +175,9 @@ struct cn_conf_port {
 	uint16_t vlan;           /**< 0: untagged */
 	uint8_t queues, control_priority; /**< receive queues; VLAN priority of control packets */
 	uint32_t mtu;                     /**< bytes */
+	uint32_t speed_mbps;              /**< 0: the card chooses */
+	bool autoneg;
+	enum cn_conf_fec fec;
 	int32_t poll_core;
 	enum cn_conf_idle idle;
 	union cn_conf_sockaddr addr, gw; /**< own, with the link's port; gateway, family 0: none */

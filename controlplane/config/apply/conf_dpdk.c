@@ -237,6 +237,11 @@ static void check_port(struct cn_conf_job *j, unsigned i)
 			"VLAN tag",
 			i);
 	}
+	if (p->configured && !p->autoneg && p->speed_mbps == 0) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "autoneg"),
+			"port %u has autoneg: no but no speed: write the speed to force, in Mbit/s",
+			i);
+	}
 	if (p->configured && !j->c->link[i].has_addresses) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "device"),
 			"port %u has no nodes: each node of the node list needs a ring%u_addr", i,

@@ -597,7 +597,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"a PCI address like `0000:3b:00.0`, bound to vfio-pci or "
 			"uio_pci_generic (a ConnectX: to its kernel driver); or a virtual device. "
 			"Driver arguments follow after commas, as in "
-			"`net_af_packet0,iface=eth0`."},
+			"`net_af_packet0,iface=eth0`. A bond of two cards is "
+			"`net_bonding0,mode=802.3ad,member=ADDRESS,member=ADDRESS`, or has "
+			"`mode=active-backup`."},
 	{"dpdk.port.#.address", STR, RESTART, PORT(address),
 		.deflt_doc = "the node list's, with the interface's prefix length, or /24 or /64",
 		FLAGS(BARE),
@@ -616,6 +618,15 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt = "1500",
 		.help = "Longest IP packet. Longer ones are sent in fragments. All nodes and "
 			"switches of the network must support this length."},
+	{"dpdk.port.#.speed", U32, RESTART, PORT(speed_mbps), .unit = "Mbit/s", .min = 10,
+		.max = 800000, .deflt = "0", .deflt_doc = "the card chooses",
+		.help = "The only speed that the card offers to the switch, like `25000`. Not for "
+			"an interface or a ConnectX, which `ethtool` sets."},
+	{"dpdk.port.#.autoneg", BOOL(NO_YES), RESTART, PORT(autoneg), .deflt = "yes",
+		.help = "`no`: `speed` is forced instead of negotiated."},
+	{"dpdk.port.#.fec", WORD("keep|off|auto|baser|rs"), RESTART, PORT(fec), .deflt = "keep",
+		.help = "Forward error correction of the link, which must match the switch's. "
+			"`keep`: as the card has it."},
 	{"dpdk.port.#.queues", U8, RESTART, PORT(queues), .min = 1, .max = 2, .deflt = "1",
 		.help = "Receive queues. 2: the token has its own, so a burst of other frames "
 			"cannot make the port lose it. If the device cannot recognise tokens "

@@ -47,6 +47,13 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 		[CN_CONF_HUGEPAGES_YES] = CN_DPDK_HUGEPAGES_YES,
 		[CN_CONF_HUGEPAGES_NO] = CN_DPDK_HUGEPAGES_NO,
 	};
+	static const enum cn_dpdk_fec fecs[] = {
+		[CN_CONF_FEC_KEEP] = CN_DPDK_FEC_NONE,
+		[CN_CONF_FEC_OFF] = CN_DPDK_FEC_OFF,
+		[CN_CONF_FEC_AUTO] = CN_DPDK_FEC_AUTO,
+		[CN_CONF_FEC_BASER] = CN_DPDK_FEC_BASER,
+		[CN_CONF_FEC_RS] = CN_DPDK_FEC_RS,
+	};
 	const struct cn_conf_dpdk *c = &u->conf->dpdk;
 
 	u->dpdk = (struct cn_dpdk_conf){.memory_mib = c->memory_mib,
@@ -72,6 +79,9 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 			.vlan = p->vlan,
 			.control_priority = p->control_priority,
 			.mtu = p->mtu,
+			.speed_mbps = p->speed_mbps,
+			.is_speed_forced = !p->autoneg,
+			.fec = fecs[p->fec],
 			.queues = p->queues,
 			.group = addr_of(&u->conf->link[i].mcast),
 			.idle = idles[p->idle],

@@ -8,6 +8,7 @@
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/ethdev.h"
+#include "dataplane/transport/dpdk/phy.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -36,13 +37,31 @@ static void follow_xdp(struct cn_dpdk_port *p)
 	__atomic_store_n(&p->said.up, x->state.is_up, __ATOMIC_RELAXED);
 }
 
+/** A bond is up only while a member carries frames. Its driver says so as soon as one has a link,
+ * even if LACP has not agreed and every frame would be lost. */
+static void ask_bond(struct cn_dpdk_port *p)
+{
+	for (uint32_t i = 0; i < p->n_cards; i++) {
+		struct cn_card *card = &p->card[i];
+		struct rte_eth_link link = {0};
+		if (__atomic_load_n(&card->reset.phase, __ATOMIC_RELAXED) != CN_RESET_NONE ||
+			rte_eth_link_get_nowait(card->id, &link) == 0) {
+			cn_phy_note(p->conf, card, &link);
+		}
+	}
+	__atomic_store_n(&p->said.up, cn_bond_ask_members(p), __ATOMIC_RELAXED);
+}
+
 void cn_devwatch_ask_link(struct cn_dpdk_port *p)
 {
 	struct rte_eth_link link = {0};
 
 	if (p->conf->xdp != NULL) {
 		follow_xdp(p);
+	} else if (p->is_bond) {
+		ask_bond(p);
 	} else if (rte_eth_link_get_nowait(p->id, &link) == 0) {
+		cn_phy_note(p->conf, &p->card[0], &link);
 		__atomic_store_n(
 			&p->said.up, link.link_status == RTE_ETH_LINK_UP, __ATOMIC_RELAXED);
 	}
@@ -67,62 +86,99 @@ static void ask_losses(struct cn_dpdk_port *p)
 /* Resets. */
 
 /** Runs inside the driver, which must not be called back from here. */
-static int on_reset_event(uint16_t id, enum rte_eth_event_type type, void *port, void *detail)
+static int on_reset_event(uint16_t id, enum rte_eth_event_type type, void *reset, void *detail)
 {
-	struct cn_dpdk_port *p = port;
+	struct cn_devwatch_reset *r = reset;
 
 	(void)id;
 	(void)type;
 	(void)detail;
-	__atomic_store_n(&p->reset.needed, true, __ATOMIC_RELAXED);
+	__atomic_store_n(&r->needed, true, __ATOMIC_RELAXED);
 	return 0;
 }
 
-/** A virtual function fails here for as long as its physical function is down. */
-static void try_reset(struct cn_dpdk_port *p)
+/** A member of a bond is reset alone, while the others carry the port. Any other card is its port.
+ */
+static struct cn_devwatch_reset *reset_of(struct cn_dpdk_port *p, uint32_t card)
 {
+	return p->is_bond ? &p->card[card].reset : &p->reset;
+}
+
+static const char *name_of(const struct cn_dpdk_port *p, uint32_t card)
+{
+	return p->is_bond ? p->card[card].name : p->conf->device;
+}
+
+static int reset_now(struct cn_dpdk_port *p, uint32_t card)
+{
+	if (p->is_bond) {
+		return cn_ethdev_reset_member(p, &p->card[card]);
+	}
+	return p->conf->xdp != NULL ? cn_xdp_reset(p->conf->xdp) : cn_ethdev_reset(p);
+}
+
+/** A virtual function fails here for as long as its physical function is down. */
+static void try_reset(struct cn_dpdk_port *p, uint32_t card)
+{
+	struct cn_devwatch_reset *r = reset_of(p, card);
 	int rc;
 
 	/* This reset also answers the events raised so far. */
-	__atomic_store_n(&p->reset.needed, false, __ATOMIC_RELAXED);
-	cn_eal_log_mute(p->reset.failed);
-	rc = p->conf->xdp != NULL ? cn_xdp_reset(p->conf->xdp) : cn_ethdev_reset(p);
+	__atomic_store_n(&r->needed, false, __ATOMIC_RELAXED);
+	cn_eal_log_mute(r->failed);
+	rc = reset_now(p, card);
 	cn_eal_log_mute(false);
-	if (rc != 0 && !p->reset.failed) {
+	if (rc != 0 && !r->failed) {
 		cn_eal_log_add("device %s: the reset failed (%s), and is retried until it succeeds",
-			p->conf->device, strerrordesc_np(-rc));
+			name_of(p, card), strerrordesc_np(-rc));
 	}
-	p->reset.failed = rc != 0;
+	r->failed = rc != 0;
+	if (rc != 0 || p->is_bond) { /* a member may ask for the next reset at once */
+		r->retry_tsc = rte_rdtsc() + (uint64_t)((double)RESET_RETRY / p->ns_per_tsc);
+	}
 	if (rc != 0) {
-		p->reset.retry_tsc = rte_rdtsc() + (uint64_t)((double)RESET_RETRY / p->ns_per_tsc);
 		return;
 	}
 	if (p->conf->xdp == NULL) { /* cn_xdp_follow() logs what has become of its port */
-		cn_eal_log_add("device %s: recovered after its reset", p->conf->device);
+		cn_eal_log_add("device %s: recovered after its reset", name_of(p, card));
 	}
 	cn_devwatch_ask_link(p);
 	(void)__atomic_add_fetch(&p->said.resets, 1, __ATOMIC_RELEASE);
-	__atomic_store_n(&p->reset.phase, CN_RESET_DONE, __ATOMIC_RELEASE);
+	__atomic_store_n(&r->phase, CN_RESET_DONE, __ATOMIC_RELEASE);
 }
 
-/** Takes the next step of a reset, if one is needed. @return true while the device is out of use */
-static bool advance_reset(struct cn_dpdk_port *p)
+/** Takes the next step of a reset, if one is needed. @return true while the card is out of use */
+static bool advance_reset(struct cn_dpdk_port *p, uint32_t card)
 {
-	/* Pairs with the releases in nic.c, which follow the last burst. */
-	uint32_t phase = __atomic_load_n(&p->reset.phase, __ATOMIC_ACQUIRE);
+	struct cn_devwatch_reset *r = reset_of(p, card);
+	/* Pairs with the releases in nic.c and bond.c, which follow the last burst. */
+	uint32_t phase = __atomic_load_n(&r->phase, __ATOMIC_ACQUIRE);
 
-	if (phase == CN_RESET_NONE && __atomic_load_n(&p->reset.needed, __ATOMIC_RELAXED)) {
-		cn_eal_log_add("device %s: %s", p->conf->device,
+	if (phase == CN_RESET_NONE && __atomic_load_n(&r->needed, __ATOMIC_RELAXED)) {
+		cn_eal_log_add("device %s: %s", name_of(p, card),
 			p->conf->xdp != NULL ? "its interface has changed"
 					     : "its driver requests a reset");
-		__atomic_store_n(&p->said.up, false, __ATOMIC_RELAXED);
-		__atomic_store_n(&p->reset.phase, CN_RESET_REQUESTED, __ATOMIC_RELAXED);
+		if (p->is_bond) {
+			cn_bond_remove(p, &p->card[card]);
+		} else {
+			__atomic_store_n(&p->said.up, false, __ATOMIC_RELAXED);
+		}
+		__atomic_store_n(&r->phase, CN_RESET_REQUESTED, __ATOMIC_RELEASE);
 		return true;
 	}
-	if (phase == CN_RESET_PAUSED && rte_rdtsc() >= p->reset.retry_tsc) {
-		try_reset(p);
+	if (phase == CN_RESET_PAUSED && rte_rdtsc() >= r->retry_tsc) {
+		try_reset(p, card);
 	}
 	return phase != CN_RESET_NONE;
+}
+
+/** @return true while the port must not be asked anything */
+static bool advance_resets(struct cn_dpdk_port *p)
+{
+	for (uint32_t i = 0; p->is_bond && i < p->n_cards; i++) {
+		(void)advance_reset(p, i); /* the bond answers without the member */
+	}
+	return !p->is_bond && advance_reset(p, 0);
 }
 
 static void run_timer(struct rte_timer *timer)
@@ -172,7 +228,7 @@ static void *run(void *arg)
 	for (uint32_t turn = 0; poll(&quit, 1, pause_ms) <= 0; turn++) {
 		struct cn_dpdk_port *p = &w->ports[turn % w->n];
 		run_timers();
-		if (advance_reset(p)) {
+		if (advance_resets(p)) {
 			continue;
 		}
 		if (turn / w->n % LOSSES_EVERY == 0) {
@@ -203,11 +259,10 @@ int cn_devwatch_start(struct cn_devwatch *w, struct cn_dpdk_port *ports, uint32_
 	}
 	w->runs = true;
 	for (uint32_t i = 0; i < n && rc == 0; i++) {
-		if (ports[i].conf->xdp != NULL) {
-			continue;
+		for (uint32_t k = 0; k < ports[i].n_cards && rc == 0; k++) {
+			rc = rte_eth_dev_callback_register(ports[i].card[k].id,
+				RTE_ETH_EVENT_INTR_RESET, on_reset_event, reset_of(&ports[i], k));
 		}
-		rc = rte_eth_dev_callback_register(
-			ports[i].id, RTE_ETH_EVENT_INTR_RESET, on_reset_event, &ports[i]);
 	}
 	return rc;
 }
@@ -221,10 +276,13 @@ void cn_devwatch_stop(struct cn_devwatch *w)
 	(void)pthread_join(w->thread, NULL); /* it is ours */
 	(void)close(w->quit_fd);             /* nothing is lost */
 	for (uint32_t i = 0; i < w->n; i++) {
-		while (w->ports[i].conf->xdp == NULL &&
-			rte_eth_dev_callback_unregister(w->ports[i].id, RTE_ETH_EVENT_INTR_RESET,
-				on_reset_event, &w->ports[i]) == -EAGAIN) {
-			(void)sched_yield(); /* the callback is running */
+		struct cn_dpdk_port *p = &w->ports[i];
+		for (uint32_t k = 0; k < p->n_cards; k++) {
+			while (rte_eth_dev_callback_unregister(p->card[k].id,
+				       RTE_ETH_EVENT_INTR_RESET, on_reset_event,
+				       reset_of(p, k)) == -EAGAIN) {
+				(void)sched_yield(); /* the callback is running */
+			}
 		}
 	}
 	w->runs = false;

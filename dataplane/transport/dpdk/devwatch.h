@@ -10,7 +10,8 @@
  *
  *     NONE -> REQUESTED -> PAUSED -> DONE -> NONE
  *
- * This thread sets REQUESTED and DONE, the thread that drives the device PAUSED and NONE.
+ * This thread sets REQUESTED and DONE, the thread that drives the device PAUSED and NONE. A member
+ * of a bond leaves the bond before REQUESTED, and is back in it before DONE.
  */
 #ifndef CN_DEVWATCH_H
 #define CN_DEVWATCH_H

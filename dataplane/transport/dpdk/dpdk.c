@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/dpdk/dpdk.h"
 
+#include "dataplane/transport/dpdk/card_stats.h"
 #include "dataplane/transport/dpdk/dpdk_knet.h"
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
@@ -574,6 +575,7 @@ static void dpdk_page_names(struct cn_transport *t, struct cn_stats_page *p)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		cn_nic_stats_names(&t->port[i], p, i);
+		cn_card_stats_names(&t->port[i], p);
 	}
 	if (t->knet != NULL) {
 		cn_knet_page_names(t->knet->endpoint, p);
@@ -584,6 +586,7 @@ static void dpdk_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		cn_nic_stats_publish(&t->port[i], p);
+		cn_card_stats_publish(&t->port[i], p);
 	}
 	if (t->knet != NULL) {
 		cn_knet_page_publish(t->knet->endpoint, p);

@@ -3,8 +3,8 @@
  * The DPDK transport's internals; for its own files only. dpdk.c implements the interface,
  * mempool.c allocates memory, ethdev.c starts a device, nic.c, nic_rx.c and nic_tx.c drive it,
  * fragment.c cuts and joins packets, trunk.c combines the ports, pump.c polls those that do not own
- * the ring, devwatch.c asks the devices for their state, dpdk_knet.c speaks knet, xdp/ shares an
- * interface with the kernel.
+ * the ring, devwatch.c asks the devices for their state, bond.c tends a port of several cards,
+ * dpdk_knet.c speaks knet, xdp/ shares an interface with the kernel.
  *
  * A frame of the data plane's pool is the private area of an mbuf: a received message stays where
  * the device wrote it, also in the window, and is sent again by reference.
@@ -12,6 +12,7 @@
 #ifndef CN_DPDK_H
 #define CN_DPDK_H
 
+#include "dataplane/transport/dpdk/bond.h"
 #include "dataplane/transport/dpdk/capture.h"
 #include "dataplane/transport/dpdk/devwatch.h"
 #include "dataplane/transport/dpdk/dpdk_conf.h"
@@ -125,6 +126,7 @@ struct cn_dpdk_port {
 	bool open;
 	bool is_only;    /**< there is no second port, which could refer to a frame's mbuf too */
 	bool is_xdp;     /**< conf->xdp drives it, or DPDK's af_xdp */
+	bool is_bond;    /**< its cards are the members of a bond */
 	bool multi_segs; /**< sends chains */
 	bool tx_prepare; /**< checksum offload is configured, so bursts have to be prepared */
 	bool tx_offload; /**< and no packet was refused yet; atomic */
@@ -167,6 +169,10 @@ struct cn_dpdk_port {
 	struct rte_ip_frag_death_row frag_dead;
 	struct cn_ethdev_settings dev;
 	struct cn_devwatch_reset reset;
+	uint32_t n_cards; /**< 0 with conf->xdp */
+	struct cn_card card[CN_BOND_MEMBERS];
+	uint32_t cards_at; /**< place of their first value on the statistics page */
+	struct cn_bond bond;
 	/* What follows to the end belongs to the thread that drives the device. */
 	bool paused;       /**< the device is being reset, and must not be called */
 	uint32_t n_tokens; /**< packets of the token's queue that wait for what came before them */

@@ -24,6 +24,24 @@ enum cn_dpdk_hugepages { CN_DPDK_HUGEPAGES_AUTO, CN_DPDK_HUGEPAGES_YES, CN_DPDK_
 /** What a poll thread does when there is nothing to do. */
 enum cn_dpdk_idle { CN_DPDK_IDLE_BLOCK, CN_DPDK_IDLE_YIELD, CN_DPDK_IDLE_SPIN };
 
+/** Forward error correction. NONE: it is not set, or not known. */
+enum cn_dpdk_fec {
+	CN_DPDK_FEC_NONE,
+	CN_DPDK_FEC_OFF,
+	CN_DPDK_FEC_AUTO,
+	CN_DPDK_FEC_BASER,
+	CN_DPDK_FEC_RS,
+	CN_DPDK_FEC_LLRS
+};
+
+/** @return ethtool's word for an enum cn_dpdk_fec. @role any */
+static inline const char *cn_dpdk_fec_name(uint64_t fec)
+{
+	static const char *const names[] = {"unknown", "off", "auto", "baser", "rs", "llrs"};
+
+	return names[fec <= CN_DPDK_FEC_LLRS ? fec : CN_DPDK_FEC_NONE];
+}
+
 /** One port. Strings outlive the transport. */
 struct cn_dpdk_port_conf {
 	const char *device;       /**< see device_name.h */
@@ -35,11 +53,14 @@ struct cn_dpdk_port_conf {
 	uint16_t vlan;            /**< 0: untagged */
 	uint8_t control_priority; /**< in the tag of tokens and membership packets, 0 to 7 */
 	uint32_t mtu;             /**< longest IP packet [bytes] */
-	struct cn_addr group;     /**< multicast group and port; CN_FORM_MULTICAST */
-	uint8_t queues;           /**< 2: the token has a receive queue of its own; 0, 1: none */
-	enum cn_dpdk_idle idle;   /**< block: use receive interrupts if there are */
-	int poll_core; /**< processor of its poll thread, -1: any; port 0 has the poll core
-			  itself */
+	uint32_t speed_mbps;      /**< of the link; 0: the card chooses */
+	bool is_speed_forced;     /**< that speed is not negotiated */
+	enum cn_dpdk_fec fec;
+	struct cn_addr group;   /**< multicast group and port; CN_FORM_MULTICAST */
+	uint8_t queues;         /**< 2: the token has a receive queue of its own; 0, 1: none */
+	enum cn_dpdk_idle idle; /**< block: use receive interrupts if there are */
+	int poll_core;          /**< processor of its poll thread, -1: any; port 0 has the poll core
+				   itself */
 };
 
 /** All of it. */

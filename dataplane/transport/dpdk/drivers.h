@@ -13,6 +13,8 @@
 #define CN_DRIVERS_MELLANOX 0x15b3u
 /** PCI vendor of ENA, whose control path needs an interrupt that uio_pci_generic lacks. */
 #define CN_DRIVERS_AMAZON 0x1d0fu
+/** PCI vendor of MANA. */
+#define CN_DRIVERS_MICROSOFT 0x1414u
 
 /** One poll-mode driver. */
 struct cn_dpdk_driver {

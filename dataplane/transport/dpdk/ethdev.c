@@ -9,17 +9,16 @@
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
-#include "dataplane/transport/dpdk/igmp.h"
+#include "dataplane/transport/dpdk/filter.h"
 #include "dataplane/transport/dpdk/netdev.h"
 #include "dataplane/transport/dpdk/nic.h"
+#include "dataplane/transport/dpdk/phy.h"
 #include "dataplane/transport/dpdk/steer.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/** Longest name of a device [bytes]. */
-#define NAME_MAX_LEN 64u
 /** Space beyond the MTU that a driver may need in a buffer: sfc takes up to 59 [bytes]. */
 #define RX_OVERHEAD 256u
 /** Longest reason for a refusal [bytes]. */
@@ -30,11 +29,10 @@
 #define RX_DEPTH_MIN 64u
 
 /** @return DPDK's number of a device; UINT16_MAX: no driver has taken it */
-static uint16_t find_device(const struct cn_dpdk_port_conf *conf)
+static uint16_t find_device(const char *device)
 {
-	const char *device = conf->device;
 	struct rte_dev_iterator it;
-	char name[NAME_MAX_LEN];
+	char name[CN_CARD_NAME];
 	uint16_t id;
 
 	(void)snprintf(name, sizeof name, "%.*s",
@@ -56,23 +54,25 @@ static uint16_t find_device(const struct cn_dpdk_port_conf *conf)
 
 int cn_ethdev_socket(const struct cn_dpdk_port_conf *conf)
 {
-	uint16_t id = find_device(conf);
+	struct cn_bond_args cards;
+	uint16_t id;
 
+	cn_bond_args_cards(conf->device, &cards);
+	id = find_device(cards.n_members != 0 ? cards.member[0] : conf->device);
 	return id == UINT16_MAX ? SOCKET_ID_ANY : rte_eth_dev_socket_id(id);
 }
 
-uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
+static uint32_t rx_depth_of(const char *device)
 {
 	struct rte_eth_dev_info info;
-	uint16_t id = find_device(conf);
+	uint16_t id = find_device(device);
 	uint32_t limit = CN_DPDK_RX_PACKETS;
 
-	if (cn_device_name_is_xdp(conf->device)) {
+	if (cn_device_name_is_xdp(device)) {
 		return CN_XSK_RX_PACKETS;
 	}
 	/* A virtual device accepts any number, but its own arguments size its queues. */
-	if (!cn_eal_is_pci(conf->device) || id == UINT16_MAX ||
-		rte_eth_dev_info_get(id, &info) != 0) {
+	if (!cn_eal_is_pci(device) || id == UINT16_MAX || rte_eth_dev_info_get(id, &info) != 0) {
 		return CN_DPDK_DESCRIPTORS;
 	}
 	if (cn_drivers_find(info.driver_name)->fixed_scatter) {
@@ -80,6 +80,19 @@ uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
 	}
 	return CN_MAX(
 		rte_align32prevpow2(CN_MIN(limit, info.rx_desc_lim.nb_max)), CN_DPDK_DESCRIPTORS);
+}
+
+uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
+{
+	struct cn_bond_args cards;
+	uint32_t depth;
+
+	cn_bond_args_cards(conf->device, &cards);
+	depth = cards.n_members != 0 ? UINT32_MAX : CN_DPDK_DESCRIPTORS;
+	for (uint32_t i = 0; i < cards.n_members; i++) {
+		depth = CN_MIN(depth, rx_depth_of(cards.member[i]));
+	}
+	return depth;
 }
 
 /* Settings. */
@@ -100,10 +113,13 @@ static int choose_mtu(
 		p->dev.mtu = p->mtu;
 		return 0;
 	}
-	if (cn_eal_is_pci(p->conf->device)) {
+	if (cn_bond_args_has_hardware(p->conf->device)) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: its maximum MTU is %u, not %u: lower dpdk.port.mtu",
-			p->conf->device, info->max_mtu, p->mtu);
+			p->conf->device,
+			CN_MIN(info->max_mtu,
+				info->max_rx_pktlen - RTE_ETHER_HDR_LEN - RTE_ETHER_CRC_LEN),
+			p->mtu);
 		return -EINVAL;
 	}
 	return 0;
@@ -118,6 +134,11 @@ static void choose_offloads(struct cn_dpdk_port *p, const struct rte_eth_dev_inf
 	if (CN_MAX(p->mtu, p->dev.mtu) + RX_OVERHEAD > p->mem->elem_size) {
 		rx |= RTE_ETH_RX_OFFLOAD_SCATTER;
 	}
+	/* Virtio and virtual functions drop every VLAN that was not added to their filter, and DPDK
+	 * adds one only with this offload. */
+	if (p->conf->vlan != 0 && !cn_filter_is_isolated(p)) {
+		rx |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+	}
 	p->dev.rx_offloads = info->rx_offload_capa & rx;
 	p->dev.tx_offloads = info->tx_offload_capa & tx;
 	cn_nic_tx_form(p, (p->dev.tx_offloads & RTE_ETH_TX_OFFLOAD_MULTI_SEGS) != 0);
@@ -125,6 +146,10 @@ static void choose_offloads(struct cn_dpdk_port *p, const struct rte_eth_dev_inf
 	p->tx_prepare = (p->dev.tx_offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0 &&
 			cn_eal_is_pci(p->conf->device);
 	p->tx_offload = p->tx_prepare;
+	/* A bond sums in software, because its driver would offer a packet for ever to a member
+	 * that refuses the offload. It takes the path of prepared bursts for their bounded length:
+	 * with LACP the driver puts 256 bytes for each packet of a burst on the stack. */
+	p->tx_prepare = p->tx_prepare || p->is_bond;
 }
 
 /** @return receive descriptors that each packet takes, however short it is */
@@ -138,18 +163,14 @@ static uint32_t descriptors_per_packet(const struct cn_dpdk_port *p)
 
 /* Starting. */
 
-static bool is_isolated(const struct cn_dpdk_port *p)
-{
-	return p->dev.driver->kernel_driver != NULL && p->conf->vlan != 0;
-}
-
 static int configure(const struct cn_dpdk_port *p)
 {
-	struct rte_eth_conf conf = {.rxmode.offloads = p->dev.rx_offloads,
+	struct rte_eth_conf conf = {.link_speeds = cn_phy_link_speeds(p->conf),
+		.rxmode.offloads = p->dev.rx_offloads,
 		.rxmode.mtu = p->dev.mtu != CN_DPDK_MTU ? p->dev.mtu : 0,
 		.txmode.offloads = p->dev.tx_offloads,
 		.intr_conf.rxq = p->intr_wanted};
-	int rc = is_isolated(p) ? cn_steer_isolate(p) : 0;
+	int rc = cn_filter_is_isolated(p) ? cn_steer_isolate(p) : 0;
 
 	if (rc == 0) {
 		rc = rte_eth_dev_configure(p->id, p->n_queues, 1, &conf);
@@ -174,35 +195,6 @@ static int start(const struct cn_dpdk_port *p)
 		rc = rte_eth_tx_queue_setup(p->id, 0, p->n_tx_desc, socket, NULL);
 	}
 	return rc == 0 ? rte_eth_dev_start(p->id) : rc;
-}
-
-/** Records the MAC address of a started device, and lets in what is sent to it and its groups. */
-static int open_filter(struct cn_dpdk_port *p)
-{
-	struct cn_netwire_self self = {.local = p->conf->local, .group = p->dev.group};
-	struct rte_ether_addr macs[CN_IGMP_GROUPS + 2];
-	uint8_t groups[CN_IGMP_GROUPS][16];
-	uint64_t packed = 0;
-	uint32_t n;
-
-	(void)rte_eth_macaddr_get(p->id, &macs[0]); /* the port is valid */
-	memcpy(self.mac.b, &macs[0], sizeof self.mac.b);
-	memcpy(&packed, &macs[0], sizeof macs[0]);
-	__atomic_store_n(&p->said.mac, packed, __ATOMIC_RELAXED);
-	memset(&macs[1], 0xff, sizeof macs[1]);
-	n = cn_igmp_groups(&self, groups);
-	for (uint32_t i = 0; i < n; i++) {
-		struct cn_netwire_mac mac = cn_netwire_group_mac(self.local.family, groups[i]);
-		memcpy(&macs[2 + i], mac.b, sizeof mac.b);
-	}
-	/* Devices without a multicast filter refuse all three calls. */
-	cn_eal_log_mute(true);
-	if (n != 0 && rte_eth_dev_set_mc_addr_list(p->id, macs + 2, n) != 0 &&
-		rte_eth_allmulticast_enable(p->id) != 0) {
-		(void)rte_eth_promiscuous_enable(p->id);
-	}
-	cn_eal_log_mute(false);
-	return is_isolated(p) ? cn_steer_vlan(p, macs, n + 2) : 0;
 }
 
 /** @return buffers that the pool has for each receive queue */
@@ -238,9 +230,10 @@ static int try_start(struct cn_dpdk_port *p, uint32_t depth, char *why)
 		return rc;
 	}
 	/* virtio shortens a queue without saying so. The buffers that it took show by how much. */
-	posted = (before - CN_MIN(before, rte_mempool_avail_count(p->mem->frames))) / p->n_queues;
+	posted = (before - CN_MIN(before, rte_mempool_avail_count(p->mem->frames))) /
+		 (p->n_queues * p->n_cards);
 	/* With scatter, bnxt fills a second ring, four times as long, from the same pool. */
-	if (cn_eal_is_pci(p->conf->device) &&
+	if (cn_bond_args_has_hardware(p->conf->device) &&
 		posted > CN_MAX(rx_budget(p) + RX_BUDGET_SLACK, 2 * depth) &&
 		depth > RX_DEPTH_MIN) {
 		(void)rte_eth_dev_stop(p->id); /* it has just been started */
@@ -266,8 +259,8 @@ static void remark(const struct cn_dpdk_port *p, const char *what, const char *w
 /** Tries with and without the receive interrupt, and then both with half the descriptors. */
 static int start_with_less(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
 {
-	/* One queue can wake us, so with two the thread naps. */
-	bool interrupt = p->conf->idle == CN_DPDK_IDLE_BLOCK && p->n_queues == 1;
+	/* One queue can wake us, so with two the thread naps, as it does on a bond. */
+	bool interrupt = p->conf->idle == CN_DPDK_IDLE_BLOCK && p->n_queues == 1 && !p->is_bond;
 	uint32_t depth = CN_MIN(rx_budget(p), CN_DPDK_RX_PACKETS * descriptors_per_packet(p));
 	char why[WHY_MAX] = "";
 	int rc;
@@ -286,7 +279,7 @@ static int start_with_less(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen
 			return rc;
 		}
 	}
-	if (why[0] != '\0' && cn_eal_is_pci(p->conf->device)) {
+	if (why[0] != '\0' && cn_bond_args_has_hardware(p->conf->device)) {
 		remark(p,
 			interrupt && !p->intr_wanted
 				? "without a receive interrupt, idle: block polls every 50 us"
@@ -334,6 +327,16 @@ static void adopt_xdp(struct cn_dpdk_port *p)
 	cn_nic_tx_form(p, true);
 }
 
+static int steer_token(const struct cn_dpdk_port *p, char *why, uint32_t cap)
+{
+	int rc = 0;
+
+	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
+		rc = cn_steer_token(p, p->card[i].id, why, cap);
+	}
+	return rc;
+}
+
 /** A queue of its own for the token, or one for all and a remark. */
 static int start_queues(struct cn_dpdk_port *p, uint16_t max_queues, char *errbuf, uint32_t errlen)
 {
@@ -344,10 +347,14 @@ static int start_queues(struct cn_dpdk_port *p, uint16_t max_queues, char *errbu
 	p->n_queues = p->conf->queues == 2 && max_queues >= 2 ? 2 : 1;
 	rc = start_with_less(p, errbuf, errlen);
 	if (rc != 0 || p->conf->queues < 2 ||
-		(p->n_queues == 2 && cn_steer_token(p, why, sizeof why) == 0)) {
+		(p->n_queues == 2 && steer_token(p, why, sizeof why) == 0)) {
 		return rc;
 	}
 	if (p->n_queues == 2) {
+		/* One member of a bond may have accepted a rule for the queue that now goes. */
+		if (p->is_bond) {
+			cn_steer_flush(p);
+		}
 		(void)rte_eth_dev_stop(p->id); /* it has just been started */
 		p->n_queues = 1;
 		rc = start_with_less(p, errbuf, errlen);
@@ -360,23 +367,110 @@ static int start_queues(struct cn_dpdk_port *p, uint16_t max_queues, char *errbu
 	return rc;
 }
 
-/** Finds the device, and checks that it may be taken. */
+/** A card that refuses the VLAN filter is started without it, since most cards then let every VLAN
+ * in. With the filter on and empty they would receive nothing. */
+static int start_filtered(
+	struct cn_dpdk_port *p, uint16_t max_queues, char *errbuf, uint32_t errlen)
+{
+	char said[3 * WHY_MAX] = "";
+	size_t at = strlen(errbuf);
+	int rc;
+
+	if ((p->dev.rx_offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) == 0) {
+		return start_queues(p, max_queues, errbuf, errlen);
+	}
+	rc = start_queues(p, max_queues, said, sizeof said);
+	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
+		rc = cn_filter_open_vlan(p, &p->card[i]);
+	}
+	if (rc == 0) {
+		(void)snprintf(errbuf + at, errlen - at, "%s%s",
+			at != 0 && said[0] != '\0' ? "; " : "", said);
+		return 0;
+	}
+	(void)snprintf(said, sizeof said, "%s", strerrordesc_np(-rc));
+	cn_eal_log_append(said, sizeof said);
+	cn_steer_flush(p);
+	(void)rte_eth_dev_stop(p->id); /* it may not have started */
+	p->dev.rx_offloads &= ~RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+	rc = start_queues(p, max_queues, errbuf, errlen);
+	if (rc == 0) {
+		remark(p,
+			"its filter refuses dpdk.port.vlan; if nothing is received, allow that "
+			"VLAN "
+			"for the virtual function on its host",
+			said, errbuf, errlen);
+	}
+	return rc;
+}
+
+static int find(const char *device, char *errbuf, uint32_t errlen, uint16_t *ret_id,
+	struct rte_eth_dev_info *ret_info)
+{
+	*ret_id = find_device(device);
+	if (*ret_id != UINT16_MAX && rte_eth_dev_info_get(*ret_id, ret_info) == 0) {
+		return 0;
+	}
+	(void)snprintf(errbuf, errlen,
+		"device %s: no DPDK driver claimed it; check its arguments, and that the driver is "
+		"installed",
+		device);
+	cn_eal_log_append(errbuf, errlen);
+	return -ENODEV;
+}
+
+/** Finds a card, and checks that it may be taken. A bond takes its members whole, because the
+ * kernel could not use a card whose link LACP or a failover controls. */
+static int claim_card(struct cn_dpdk_port *p, const char *device, char *errbuf, uint32_t errlen)
+{
+	struct cn_card *card = &p->card[p->n_cards];
+	struct cn_dpdk_port_conf alone = *p->conf;
+	const struct cn_dpdk_driver *driver;
+	struct rte_eth_dev_info info;
+	int rc = find(device, errbuf, errlen, &card->id, &info);
+
+	if (rc != 0) {
+		return rc;
+	}
+	p->n_cards++;
+	(void)snprintf(card->name, sizeof card->name, "%.*s",
+		(int)CN_MIN(strcspn(device, ","), sizeof card->name - 1), device);
+	driver = cn_drivers_find(info.driver_name);
+	if (!p->dev.driver->fixed_scatter) { /* the only quirk that a bond inherits */
+		p->dev.driver = driver;
+	}
+	if (driver->kernel_driver == NULL) {
+		return 0;
+	}
+	alone.device = device;
+	rc = cn_netdev_check(&alone, p->is_bond, info.if_index, errbuf, errlen, &card->kernel_mtu);
+	p->dev.kernel_mtu = CN_MAX(p->dev.kernel_mtu, card->kernel_mtu);
+	return rc;
+}
+
+/** Finds the device and its cards, and checks that they may be taken and offer the port's speed. */
 static int claim(
 	struct cn_dpdk_port *p, struct rte_eth_dev_info *info, char *errbuf, uint32_t errlen)
 {
-	p->id = find_device(p->conf);
-	if (p->id == UINT16_MAX || rte_eth_dev_info_get(p->id, info) != 0) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: no DPDK driver claimed it; check its arguments, and that the "
-			"driver is installed",
-			p->conf->device);
-		cn_eal_log_append(errbuf, errlen);
-		return -ENODEV;
+	struct cn_bond_args cards;
+	int rc = 0;
+
+	p->dev.driver = cn_drivers_find(NULL);
+	cn_bond_args_cards(p->conf->device, &cards);
+	for (uint32_t i = 0; i < cards.n_members && rc == 0; i++) {
+		rc = claim_card(p, cards.member[i], errbuf, errlen);
 	}
-	p->dev.driver = cn_drivers_find(info->driver_name);
-	return p->dev.driver->kernel_driver != NULL ? cn_netdev_check(p->conf, info->if_index,
-							      errbuf, errlen, &p->dev.kernel_mtu)
-						    : 0;
+	if (rc == 0) {
+		rc = find(p->conf->device, errbuf, errlen, &p->id, info);
+	}
+	if (rc == 0 && p->is_bond) {
+		p->open = true; /* only closing the bond frees its members */
+		rc = cn_bond_open(p, errbuf, errlen, info);
+	}
+	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
+		rc = cn_phy_check(p->conf, &p->card[i], errbuf, errlen);
+	}
+	return rc;
 }
 
 int cn_ethdev_open(
@@ -388,12 +482,16 @@ int cn_ethdev_open(
 	p->dev.group = *group;
 	p->is_group = group->family != CN_FAMILY_NONE;
 	p->is_xdp = cn_device_name_is_xdp(p->conf->device);
-	if (p->conf->xdp != NULL) {
+	p->is_bond = cn_device_name_is_bond(p->conf->device);
+	rc = p->is_xdp ? cn_phy_check_shared(p->conf, p->conf->device, errbuf, errlen) : 0;
+	if (rc == 0 && p->conf->xdp != NULL) {
 		adopt_xdp(p);
 		remark_xdp_queues(p, errbuf, errlen);
 		return 0;
 	}
-	rc = claim(p, &info, errbuf, errlen);
+	if (rc == 0) {
+		rc = claim(p, &info, errbuf, errlen);
+	}
 	if (rc == 0) {
 		rc = choose_mtu(p, &info, errbuf, errlen);
 	}
@@ -403,12 +501,15 @@ int cn_ethdev_open(
 	p->open = true;
 	choose_offloads(p, &info);
 	rc = p->is_xdp ? start_xdp(p, errbuf, errlen)
-		       : start_queues(p, info.max_rx_queues, errbuf, errlen);
+		       : start_filtered(p, info.max_rx_queues, errbuf, errlen);
+	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
+		rc = cn_phy_set_fec(p->conf, &p->card[i], errbuf, errlen);
+	}
 	if (rc != 0) {
 		return rc;
 	}
 	p->intr_renew = p->intr_wanted && p->dev.driver->needs_interrupt;
-	rc = open_filter(p);
+	rc = cn_filter_open(p);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: it rejects the flow rule for VLAN %u: %s", p->conf->device,
@@ -418,26 +519,63 @@ int cn_ethdev_open(
 	return rc;
 }
 
+/* Resetting and closing. */
+
+static int reset(uint16_t id)
+{
+	int rc = rte_eth_dev_reset(id);
+
+	return rc == -ENOTSUP ? rte_eth_dev_stop(id) : rc;
+}
+
+/** Gives a card that runs again what it has forgotten in its reset. */
+static int restore(const struct cn_dpdk_port *p, struct cn_card *card)
+{
+	char why[WHY_MAX];
+	int rc = cn_phy_set_fec(p->conf, card, why, sizeof why);
+
+	if (rc != 0) {
+		cn_eal_log_add("%s", why);
+		return rc;
+	}
+	/* Without its rule the token arrives in the other queue, which does no harm. */
+	if (p->n_queues == 2 && cn_steer_token(p, card->id, why, sizeof why) != 0) {
+		cn_eal_log_add("device %s: the token has lost its own queue (%s)", card->name, why);
+	}
+	return cn_filter_open_vlan(p, card);
+}
+
 int cn_ethdev_reset(struct cn_dpdk_port *p)
 {
-	char why[128];
-	int rc = rte_eth_dev_reset(p->id);
+	int rc = reset(p->id);
 
-	if (rc == -ENOTSUP) {
-		rc = rte_eth_dev_stop(p->id);
-	}
 	if (rc == 0) {
 		rc = configure(p);
 	}
 	if (rc == 0) {
 		rc = start(p);
 	}
-	/* Without its rule the token arrives in the other queue, which does no harm. */
-	if (rc == 0 && p->n_queues == 2 && cn_steer_token(p, why, sizeof why) != 0) {
-		cn_eal_log_add(
-			"device %s: the token has lost its own queue (%s)", p->conf->device, why);
+	if (rc == 0) {
+		rc = restore(p, &p->card[0]);
 	}
-	return rc == 0 ? open_filter(p) : rc;
+	return rc == 0 ? cn_filter_open(p) : rc;
+}
+
+int cn_ethdev_reset_member(struct cn_dpdk_port *p, struct cn_card *card)
+{
+	int rc = reset(card->id);
+
+	if (rc == 0) {
+		rc = cn_bond_add(p, card);
+	}
+	if (rc == 0) {
+		cn_filter_open_member(p, card);
+		/* The member runs now, and can leave the bond only by another handover. */
+		if (restore(p, card) != 0) {
+			__atomic_store_n(&card->reset.needed, true, __ATOMIC_RELAXED);
+		}
+	}
+	return rc;
 }
 
 void cn_ethdev_close(struct cn_dpdk_port *p)
@@ -446,10 +584,22 @@ void cn_ethdev_close(struct cn_dpdk_port *p)
 	if (p->conf->xdp != NULL) {
 		return;
 	}
+	for (uint32_t i = 0; i < p->n_cards; i++) {
+		cn_filter_close_vlan(p, &p->card[i]);
+	}
 	/* Nothing can be done if one of these calls fails. */
 	(void)rte_eth_dev_stop(p->id);
-	if (p->dev.kernel_mtu != 0 && p->dev.kernel_mtu != p->dev.mtu) {
-		(void)rte_eth_dev_set_mtu(p->id, (uint16_t)p->dev.kernel_mtu);
+	for (uint32_t i = 0; i < p->n_cards; i++) {
+		const struct cn_card *card = &p->card[i];
+		if (p->is_bond) {
+			(void)rte_eth_dev_stop(card->id); /* it may be outside the bond */
+		}
+		if (card->kernel_mtu != 0 && (card->kernel_mtu != p->dev.mtu || p->is_bond)) {
+			(void)rte_eth_dev_set_mtu(card->id, (uint16_t)card->kernel_mtu);
+		}
 	}
 	cn_eal_guest_close_port(p->id);
+	for (uint32_t i = 0; p->is_bond && i < p->bond.n_named; i++) {
+		cn_eal_guest_close_port(p->card[i].id);
+	}
 }

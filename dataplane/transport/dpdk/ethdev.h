@@ -47,6 +47,14 @@ CN_MUST_CHECK int cn_ethdev_open(
  */
 CN_MUST_CHECK int cn_ethdev_reset(struct cn_dpdk_port *p);
 
+/**
+ * Resets a member that has left its bond, and puts it back. The bond's bursts may go on.
+ *
+ * @return 0; -errno: it is still outside, and the call may be repeated
+ * @role helper
+ */
+CN_MUST_CHECK int cn_ethdev_reset_member(struct cn_dpdk_port *p, struct cn_card *card);
+
 /** Stops and closes the device, and restores the MTU of a shared port. @role control */
 void cn_ethdev_close(struct cn_dpdk_port *p);
 

@@ -185,7 +185,7 @@ static bool is_any_page(const struct cn_dpdk_conf *conf)
 	bool real = cn_eal_has_hugepages();
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		real = real || cn_eal_is_pci(conf->port[i].device) ||
+		real = real || cn_bond_args_has_hardware(conf->port[i].device) ||
 		       is_af_xdp_driver(&conf->port[i]);
 	}
 	return !real;
@@ -235,6 +235,17 @@ static void withhold_unregistered(struct rte_mempool *m)
 	(void)rte_mempool_obj_iter(m, put_if_registered, NULL); /* it returns their number */
 }
 
+/** @return descriptors of one queue of the least depth on every card */
+static uint32_t descriptors_of(const struct cn_dpdk_conf *conf)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < conf->n_ports; i++) {
+		n += cn_bond_args_n_cards(conf->port[i].device) * CN_DPDK_DESCRIPTORS;
+	}
+	return n;
+}
+
 uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
 {
 	uint32_t ring = CN_DPDK_PUMP_RING + CN_DPDK_BURST;
@@ -242,7 +253,7 @@ uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool
 			   CN_DPDK_FRAG_PACKETS * RTE_LIBRTE_IP_FRAG_MAX_FRAG;
 	uint32_t segments = segments_of(conf, pool);
 
-	return pool->n + conf->n_ports * (3 * CN_DPDK_DESCRIPTORS + segments * packets) +
+	return pool->n + 3 * descriptors_of(conf) + conf->n_ports * segments * packets +
 	       (conf->n_ports - 1) * 2 * segments * ring + cached() + SPARE;
 }
 
@@ -266,7 +277,7 @@ static uint32_t extra_frames(const struct cn_dpdk_conf *conf, uint32_t depth)
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
 		const struct cn_dpdk_port_conf *port = &conf->port[i];
-		n += CN_MAX(port->queues, 1u) *
+		n += cn_bond_args_n_cards(port->device) * CN_MAX(port->queues, 1u) *
 		     (CN_MIN(depth, cn_ethdev_rx_depth(port)) - CN_DPDK_DESCRIPTORS);
 		if (is_af_xdp_driver(port) && depth > CN_DPDK_DESCRIPTORS) {
 			n += AF_XDP_FILL_BUFFERS; /* if memory is short, reassembly goes without */
@@ -310,7 +321,7 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 {
 	uint32_t pumps = conf->n_ports - 1;
 	uint32_t ring = CN_DPDK_PUMP_RING + CN_DPDK_BURST;
-	uint32_t sent = conf->n_ports * (CN_DPDK_DESCRIPTORS + CN_DPDK_TXQ) + pumps * ring;
+	uint32_t sent = descriptors_of(conf) + conf->n_ports * CN_DPDK_TXQ + pumps * ring;
 	struct pool_want frames = {
 		.socket = cn_ethdev_socket(&conf->port[0]), .any_page = is_any_page(conf)};
 	struct pool_want headers = frames;

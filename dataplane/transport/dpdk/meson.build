@@ -2,6 +2,7 @@
 # tested, with or without DPDK.
 dpdk_net_lib = static_library('dpdk_net',
   'arp.c',
+  'bond_args.c',
   'igmp.c',
   'linkset.c',
   'neigh.c',
@@ -19,8 +20,10 @@ subdir('xdp')
 # DPDK's flags choose an instruction set: nobody else may see them.
 if dep_dpdk.found()
   dpdk_lib = static_library('dpdk',
+    'bond.c',
     'capture.c',
     'capture_blocks.c',
+    'card_stats.c',
     'devwatch.c',
     'dpdk.c',
     'dpdk_knet.c',
@@ -31,6 +34,7 @@ if dep_dpdk.found()
     'eal_log.c',
     'eal_memory.c',
     'ethdev.c',
+    'filter.c',
     'fragment.c',
     'mempool.c',
     'netdev.c',
@@ -38,6 +42,7 @@ if dep_dpdk.found()
     'nic_rx.c',
     'nic_stats.c',
     'nic_tx.c',
+    'phy.c',
     'pump.c',
     'steer.c',
     'sysfs.c',

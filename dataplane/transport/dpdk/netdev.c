@@ -128,8 +128,8 @@ static bool is_used(const struct cn_dpdk_port_conf *conf, const struct interface
 	return i->taken && is_bridge(i);
 }
 
-static int check_stack(
-	const struct cn_dpdk_port_conf *conf, struct stack *s, char *errbuf, uint32_t errlen)
+static int check_stack(const struct cn_dpdk_port_conf *conf, bool is_member, struct stack *s,
+	char *errbuf, uint32_t errlen)
 {
 	struct ifaddrs *addrs = NULL;
 	char user[INET6_ADDRSTRLEN + 2 * IF_NAMESIZE];
@@ -146,7 +146,7 @@ static int check_stack(
 		struct interface *at = &s->at[i];
 		uint32_t upper = s->n;
 
-		at->taken = at->taken || conf->vlan == 0 || vlan_of(at) == conf->vlan;
+		at->taken = at->taken || is_member || conf->vlan == 0 || vlan_of(at) == conf->vlan;
 		used = is_used(conf, at, addrs, user, sizeof user);
 		push(s, at->dir, UPPER, 0);
 		for (; upper < s->n; upper++) {
@@ -157,15 +157,17 @@ static int check_stack(
 	if (used) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: the kernel uses this port for %s, and would lose that traffic; "
-			"set dpdk.port.vlan to a VLAN that the kernel does not use, or use another "
-			"port or a virtual function",
-			conf->device, user);
+			"%s, or use another port or a virtual function",
+			conf->device, user,
+			is_member ? "bond the ports in the kernel and name only the first, with a "
+				    "dpdk.port.vlan"
+				  : "set dpdk.port.vlan to a VLAN that the kernel does not use");
 	}
 	return used ? -EBUSY : 0;
 }
 
-int cn_netdev_check(const struct cn_dpdk_port_conf *conf, uint32_t if_index, char *errbuf,
-	uint32_t errlen, uint32_t *ret_mtu)
+int cn_netdev_check(const struct cn_dpdk_port_conf *conf, bool is_member, uint32_t if_index,
+	char *errbuf, uint32_t errlen, uint32_t *ret_mtu)
 {
 	char device[CN_SYSFS_PATH];
 	char net[CN_SYSFS_PATH + sizeof "/net"];
@@ -183,7 +185,7 @@ int cn_netdev_check(const struct cn_dpdk_port_conf *conf, uint32_t if_index, cha
 		/* The driver names a hardware bond, which is above the device's own interfaces. */
 		push(s, net, "", 0);
 	}
-	rc = check_stack(conf, s, errbuf, errlen);
+	rc = check_stack(conf, is_member, s, errbuf, errlen);
 	if (rc == 0) {
 		*ret_mtu = s->n != 0 ? (uint32_t)cn_sysfs_number(s->at[0].dir, "mtu") : 0;
 	}

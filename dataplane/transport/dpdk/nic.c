@@ -232,6 +232,17 @@ static void check_resets(struct cn_dpdk_port *p)
 	}
 }
 
+/** A bond announces the port again whenever other members carry its frames. */
+static void check_paths(struct cn_dpdk_port *p)
+{
+	uint64_t changes = __atomic_load_n(&p->bond.path_changes, __ATOMIC_RELAXED);
+
+	if (changes != p->bond.announced) {
+		p->bond.announced = changes;
+		cn_nethost_restart(&p->host, p->now);
+	}
+}
+
 void cn_nic_tick(struct cn_dpdk_port *p)
 {
 	uint8_t out[CN_NETHOST_FRAME_MAX];
@@ -240,6 +251,7 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 	p->now = cn_nic_clock(p);
 	p->tick_tsc = rte_rdtsc() + p->tick_len;
 	check_resets(p);
+	check_paths(p);
 	look_at_link(p);
 	if (p->now >= p->queue_at) {
 		p->queue_at = p->now + CN_DPDK_LINK_CHECK;
@@ -317,6 +329,16 @@ static __attribute__((noinline)) void renew_interrupt(struct cn_dpdk_port *p, ui
 	}
 }
 
+/** A bond has no receive interrupt, so its thread naps instead of sleeping, and comes here often
+ * enough for LACP. @return false: the bond has no member to read */
+static bool serve_bond(struct cn_dpdk_port *p, uint64_t tsc)
+{
+	if (tsc >= p->bond.serve_tsc) {
+		cn_bond_serve(p, tsc);
+	}
+	return !p->paused;
+}
+
 uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
 {
 	uint64_t tsc = rte_rdtsc();
@@ -325,6 +347,9 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 	if (is_resetting(p)) {
 		follow_reset(p);
 		p->polled_tsc = 0;
+		return 0;
+	}
+	if (p->is_bond && !serve_bond(p, tsc)) {
 		return 0;
 	}
 	if (p->polled_tsc != 0 && tsc - p->polled_tsc > p->late_len) {

@@ -110,8 +110,7 @@ static const char *error_text(const struct rte_flow_error *error)
 	return error->message != NULL ? error->message : rte_strerror(-error_number());
 }
 
-static int create(
-	const struct cn_dpdk_port *p, struct rule *r, uint16_t queue, struct rte_flow_error *error)
+static int create(uint16_t id, struct rule *r, uint16_t queue, struct rte_flow_error *error)
 {
 	const struct rte_flow_attr attr = {
 		.ingress = 1, .priority = queue == CN_STEER_TOKEN ? PRIORITY_TOKEN : PRIORITY_VLAN};
@@ -122,10 +121,11 @@ static int create(
 	};
 
 	add(r, RTE_FLOW_ITEM_TYPE_END, NULL, NULL);
-	return rte_flow_create(p->id, &attr, r->items, actions, error) != NULL ? 0 : error_number();
+	return rte_flow_create(id, &attr, r->items, actions, error) != NULL ? 0 : error_number();
 }
 
-static int try_token(const struct cn_dpdk_port *p, enum match by, struct rte_flow_error *error)
+static int try_token(
+	const struct cn_dpdk_port *p, uint16_t id, enum match by, struct rte_flow_error *error)
 {
 	struct rule r = {0};
 
@@ -140,30 +140,41 @@ static int try_token(const struct cn_dpdk_port *p, enum match by, struct rte_flo
 	if (by == MATCH_TYPE_RELATIVE || by == MATCH_TYPE_ABSOLUTE) {
 		add_type(&r, p->conf, by == MATCH_TYPE_RELATIVE);
 	}
-	return create(p, &r, CN_STEER_TOKEN, error);
+	return create(id, &r, CN_STEER_TOKEN, error);
 }
 
-int cn_steer_token(const struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
+int cn_steer_token(const struct cn_dpdk_port *p, uint16_t id, char *errbuf, uint32_t errlen)
 {
 	struct rte_flow_error error = {0};
 	int rc;
 
 	cn_eal_log_mute(true); /* `error` has the reason */
-	rc = try_token(p, MATCH_TYPE_RELATIVE, &error);
+	rc = try_token(p, id, MATCH_TYPE_RELATIVE, &error);
 	if (rc != 0) {
-		rc = try_token(p, MATCH_TYPE_ABSOLUTE, &error);
+		rc = try_token(p, id, MATCH_TYPE_ABSOLUTE, &error);
 	}
 	if (rc != 0 && p->control_dscp != p->dscp) {
-		rc = try_token(p, MATCH_DSCP, &error);
+		rc = try_token(p, id, MATCH_DSCP, &error);
 	}
 	if (rc != 0 && p->is_group) {
-		rc = try_token(p, MATCH_ANY, &error);
+		rc = try_token(p, id, MATCH_ANY, &error);
 	}
 	cn_eal_log_mute(false);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "%s", error_text(&error));
 	}
 	return rc;
+}
+
+void cn_steer_flush(const struct cn_dpdk_port *p)
+{
+	struct rte_flow_error error;
+
+	cn_eal_log_mute(true);
+	for (uint32_t i = 0; i < p->n_cards; i++) {
+		(void)rte_flow_flush(p->card[i].id, &error); /* a card that refuses has no rules */
+	}
+	cn_eal_log_mute(false);
 }
 
 int cn_steer_isolate(const struct cn_dpdk_port *p)
@@ -187,7 +198,7 @@ int cn_steer_vlan(const struct cn_dpdk_port *p, const struct rte_ether_addr *mac
 		memset(&r.eth_mask.hdr.dst_addr, 0xff, sizeof macs[i]);
 		add(&r, RTE_FLOW_ITEM_TYPE_ETH, &r.eth, &r.eth_mask);
 		add_vlan(&r, p->conf->vlan);
-		rc = create(p, &r, CN_STEER_REST, &error);
+		rc = create(p->id, &r, CN_STEER_REST, &error);
 	}
 	if (rc != 0) {
 		cn_eal_log_add("%s", error_text(&error));

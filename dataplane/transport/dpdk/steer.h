@@ -18,11 +18,13 @@
  * control packets. With multicast, the last resort is whatever comes to our own address.
  *
  * @param p      port, started with two receive queues
+ * @param id     DPDK's number of one of its cards
  * @param errbuf [errlen] why not, on failure
  * @return 0; -errno: the device cannot
  * @role control, or helper
  */
-CN_MUST_CHECK int cn_steer_token(const struct cn_dpdk_port *p, char *errbuf, uint32_t errlen);
+CN_MUST_CHECK int cn_steer_token(
+	const struct cn_dpdk_port *p, uint16_t id, char *errbuf, uint32_t errlen);
 
 /**
  * Leaves all traffic to the kernel that no rule claims.
@@ -43,5 +45,8 @@ CN_MUST_CHECK int cn_steer_isolate(const struct cn_dpdk_port *p);
  */
 CN_MUST_CHECK int cn_steer_vlan(
 	const struct cn_dpdk_port *p, const struct rte_ether_addr *macs, uint32_t n);
+
+/** Removes the rules from all cards of a port. @role control */
+void cn_steer_flush(const struct cn_dpdk_port *p);
 
 #endif

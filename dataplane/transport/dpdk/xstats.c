@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+_Static_assert(CN_XSTATS_DEVICES == 1 + CN_BOND_MEMBERS, "a bond and its members");
+
 void cn_xstats_share(struct cn_transport *t, struct cn_xstats_page *page)
 {
 	page->magic = CN_XSTATS_MAGIC;
@@ -104,5 +106,10 @@ void cn_xstats_ask(const struct cn_dpdk_port *p, uint32_t turn)
 	}
 	if (device == 0) {
 		ask(p->id, p->conf->device, slots);
+	} else if (p->is_bond && device <= p->n_cards) {
+		const struct cn_card *card = &p->card[device - 1];
+		if (__atomic_load_n(&card->reset.phase, __ATOMIC_RELAXED) == CN_RESET_NONE) {
+			ask(card->id, card->name, &slots[device]);
+		}
 	}
 }

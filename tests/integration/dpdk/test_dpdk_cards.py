@@ -13,7 +13,7 @@ import netns
 import vsrun
 from dpdk_ring import GROUP, MULTICAST, has_dpdk
 
-FAMILIES = ("mlx5", "ice", "i40e", "ixgbe", "iavf", "ena", "sfc", "bnxt")
+FAMILIES = ("mlx5", "ice", "i40e", "ixgbe", "iavf", "ena", "sfc", "bnxt", "virtio")
 # Small windows need few buffers, which leaves memory for deep receive queues.
 TOTEM = {"idle": "block", "window_frames": 2048}
 

@@ -119,6 +119,14 @@ def no_lcore(args):
         return counted(rounds(args, h, ["thread", "len=100000"], PLAIN + LEND))
 
 
+def bond(args):
+    """The node probes the bond and one member, and borrows the other."""
+    device = "net_bonding0,mode=1,member=net_af_packet0,member=net_null0"
+    with hosts(args, port={"device": device}) as h:
+        h.start_echo()
+        return counted(rounds(args, h, [], PLAIN + LEND, owned='port 4 of "coronet"'))
+
+
 def af_xdp(args):
     with hosts(args, netns.CoronetXdp) as h:
         h.start_echo()
@@ -213,6 +221,7 @@ if __name__ == "__main__":
         ("a lent port, a key, long messages, the module loaded first", lent(False)),
         ("a lent port, a key, long messages, hugepages", lent(True)),
         ("a thread that is no lcore", no_lcore),
+        ("a bond", bond),
         ("AF_XDP", af_xdp),
         ("drivers that keep buffers", keeping_buffers),
         ("refused ports", refusals),

@@ -199,6 +199,29 @@ static void dpdk__control_class__optional_and_priority_needs_a_vlan(void **state
 	cn_conf_diag_fini(&d);
 }
 
+static void dpdk__link_keys__read_and_autoneg_needs_a_speed(void **state)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf c;
+
+	(void)state;
+	assert_int_equal(apply(PORT(DEVICE ADDRESS), &d, &c), 0);
+	assert_int_equal(c.dpdk.port[0].speed_mbps, 0);
+	assert_true(c.dpdk.port[0].autoneg);
+	assert_int_equal(c.dpdk.port[0].fec, CN_CONF_FEC_KEEP);
+	cn_conf_fini(&c);
+	assert_int_equal(
+		apply(PORT(DEVICE ADDRESS "speed: 25000\nautoneg: no\nfec: rs\n"), &d, &c), 0);
+	assert_int_equal(c.dpdk.port[0].speed_mbps, 25000);
+	assert_false(c.dpdk.port[0].autoneg);
+	assert_int_equal(c.dpdk.port[0].fec, CN_CONF_FEC_RS);
+	cn_conf_fini(&c);
+	assert_int_not_equal(apply(PORT(DEVICE ADDRESS "autoneg: no\n"), &d, &c), 0);
+	assert_int_equal(d.n_errors, 1);
+	cn_conf_fini(&c);
+	cn_conf_diag_fini(&d);
+}
+
 static void dpdk__form_knet__settings_for_the_token_are_off_with_a_warning(void **state)
 {
 	struct cn_conf_diags d = {0};
@@ -224,6 +247,7 @@ int main(void)
 		cmocka_unit_test(dpdk__wrong__line_and_remedy),
 		cmocka_unit_test(dpdk__control_class__optional_and_priority_needs_a_vlan),
 		cmocka_unit_test(dpdk__form_knet__settings_for_the_token_are_off_with_a_warning),
+		cmocka_unit_test(dpdk__link_keys__read_and_autoneg_needs_a_speed),
 		cmocka_unit_test(dpdk__two_ports__each_with_its_link),
 		cmocka_unit_test(dpdk__port__values_and_local_node),
 		cmocka_unit_test(dpdk__left_out__totem_and_a_warning),

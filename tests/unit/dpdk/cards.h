@@ -9,13 +9,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CARDS_N 8u
+#define CARDS_N 9u
 
 /** Which raw item a card accepts behind UDP in a flow rule. */
 enum card_raw { CARD_RAW_NONE, CARD_RAW_RELATIVE, CARD_RAW_ABSOLUTE };
 
 /** How the application learns that a card needs a reset. */
 enum card_reset { CARD_RESET_NEVER, CARD_RESET_EVENT, CARD_RESET_TIMER };
+
+/** When a card drops tagged frames whose VLAN was not added to its filter. */
+enum card_vlan { CARD_VLAN_NO_FILTER, CARD_VLAN_WITH_OFFLOAD, CARD_VLAN_ALWAYS };
 
 struct card {
 	const char *name;
@@ -38,6 +41,11 @@ struct card {
 	enum card_raw raw;
 	enum card_reset reset;
 	bool reset_changes_mac;
+	enum card_vlan vlan;
+	bool keeps_vlan; /**< takes a VLAN only while started, restores it, and refuses it twice */
+	uint32_t speeds; /**< RTE_ETH_LINK_SPEED_ bits that it lists */
+	bool ignores_speed; /**< its driver never reads rte_eth_conf.link_speeds */
+	uint32_t fec; /**< bits of the FEC modes that it can be set to; 0: it has no such calls */
 };
 
 extern const struct card cards[CARDS_N];

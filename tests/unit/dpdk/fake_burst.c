@@ -25,7 +25,8 @@ static int choose_queue(struct fake_device *d, const uint8_t *frame, uint32_t le
 	bool for_us = (frame[0] & 1) != 0 || memcmp(frame, &d->mac, sizeof d->mac) == 0;
 	int queue = fake_flow_match(d, frame, len);
 
-	if (!for_us || len > d->mtu + RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN) {
+	if (!for_us || !fake_vlan_passes(d, frame) ||
+		len > d->mtu + RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN) {
 		return -1;
 	}
 	if (queue < 0 && d->isolated) {

@@ -210,7 +210,10 @@ int rte_eth_dev_info_get(uint16_t port_id, struct rte_eth_dev_info *dev_info)
 		.max_mtu = 9100,
 		.max_rx_pktlen = FAKE_FRAME,
 		.max_rx_queues = FAKE_QUEUES,
-		.rx_offload_capa = RTE_ETH_RX_OFFLOAD_SCATTER,
+		.speed_capa = card->speeds,
+		.rx_offload_capa =
+			RTE_ETH_RX_OFFLOAD_SCATTER |
+			(card->vlan != CARD_VLAN_NO_FILTER ? RTE_ETH_RX_OFFLOAD_VLAN_FILTER : 0),
 		.tx_offload_capa = RTE_ETH_TX_OFFLOAD_MULTI_SEGS | RTE_ETH_TX_OFFLOAD_UDP_CKSUM,
 		.rx_desc_lim.nb_max = card->max_rx_desc};
 	return 0;
@@ -219,13 +222,6 @@ int rte_eth_dev_info_get(uint16_t port_id, struct rte_eth_dev_info *dev_info)
 int rte_eth_macaddr_get(uint16_t port_id, struct rte_ether_addr *mac_addr)
 {
 	*mac_addr = fake_devices[port_id].mac;
-	return 0;
-}
-
-int rte_eth_link_get_nowait(uint16_t port_id, struct rte_eth_link *link)
-{
-	fake_require(fake_devices[port_id].started, "link query on a stopped device");
-	*link = (struct rte_eth_link){.link_status = RTE_ETH_LINK_UP};
 	return 0;
 }
 
@@ -424,6 +420,7 @@ int rte_eth_dev_stop(uint16_t port_id)
 	d->started = false;
 	d->intr_enabled = false;
 	d->n_rules = 0;
+	d->vlan = d->card->keeps_vlan ? d->vlan : 0;
 	(void)pthread_mutex_unlock(&d->lock);
 	if (d->intr_fd >= 0) {
 		(void)close(d->intr_fd); /* nothing is lost */
@@ -442,6 +439,8 @@ int rte_eth_dev_reset(uint16_t port_id)
 
 	(void)rte_eth_dev_stop(port_id); /* always 0 */
 	d->n_queues = 0;
+	d->conf = (struct rte_eth_conf){0};
+	d->fec = 0;
 	d->mtu = RTE_ETHER_MTU;
 	if (d->reset_failures != 0) {
 		d->reset_failures--;

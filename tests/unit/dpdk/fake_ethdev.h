@@ -60,7 +60,9 @@ struct fake_device {
 	uint32_t mtu; /**< in effect; on a bifurcated device the kernel's, too */
 	uint16_t n_queues;
 	bool isolated, started;
-	bool broken; /**< passes nothing until it is reset */
+	uint16_t vlan; /**< the one that its filter has; 0: none */
+	uint32_t fec;  /**< the bit of the mode that was set; 0: none */
+	bool broken;   /**< passes nothing until it is reset */
 	bool intr_enabled;
 	int intr_fd;
 	struct fake_queue rx[FAKE_QUEUES];
@@ -75,6 +77,7 @@ struct fake_device {
 	uint32_t clamp_desc;     /**< a deeper one is shortened silently; 0: none is */
 	const char *start_error; /**< starting fails and logs this; NULL: it works */
 	uint32_t reset_failures; /**< so many resets fail */
+	bool refuses_vlan;       /**< no VLAN can be added to its filter */
 	/* Counters. */
 	uint32_t n_missed;    /**< packets for which a queue had no space */
 	uint32_t n_to_kernel; /**< packets that were left to the kernel */
@@ -119,5 +122,7 @@ void fake_require(bool ok, const char *what);
 void fake_bursts_install(struct fake_device *d);
 /** @return the queue that the device's rules choose for a frame; -1: none matches. @role any */
 int fake_flow_match(const struct fake_device *d, const uint8_t *frame, uint32_t len);
+/** @return false: the device's VLAN filter drops a frame. @role any */
+bool fake_vlan_passes(const struct fake_device *d, const uint8_t *frame);
 
 #endif

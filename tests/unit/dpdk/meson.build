@@ -1,6 +1,6 @@
 # The DPDK transport: its frames as bytes first, which need no DPDK.
 foreach name : ['netwire', 'netflow', 'neigh', 'arp', 'igmp', 'linkset',
-    'nethost']
+    'nethost', 'bond_args']
   test('dpdk_' + name, executable('test_' + name, 'test_' + name + '.c', 'segment.c',
     dependencies: [dep_unit, dep_dpdk_net]), suite: 'unit')
 endforeach
@@ -33,10 +33,13 @@ if dep_dpdk.found()
   # Real cards' drivers, as a model; tests/integration/dpdk/test_dpdk_cards.py puts daemons on them.
   dep_fake_ethdev = declare_dependency(dependencies: [dep_dpdk, dep_threads],
     link_whole: static_library('fake_ethdev', 'cards.c', 'fake_burst.c', 'fake_ethdev.c',
-      'fake_flow.c', include_directories: root_inc, dependencies: dep_dpdk))
+      'fake_flow.c', 'fake_link.c', include_directories: root_inc, dependencies: dep_dpdk))
   test('dpdk_cards', executable('test_cards', 'test_cards.c', 'card_fixture.c', 'segment.c',
     link_args: '-Wl,--wrap=ioctl',
     dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit', timeout: 300)
+  test('dpdk_card_links', executable('test_card_links', 'test_card_links.c', 'card_fixture.c',
+    'segment.c', dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit',
+    timeout: 300)
   test('dpdk_knet', executable('test_dpdk_knet', 'test_dpdk_knet.c', 'card_fixture.c', 'segment.c',
     dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit', timeout: 300)
   shared_library('fake_card', 'fake_card.c', include_directories: root_inc,

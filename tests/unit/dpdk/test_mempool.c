@@ -48,7 +48,7 @@ static int stop(void **state)
 /** Packets in queues and on their way are chains, if they are longer than a frame. */
 static void frames__mtu_above_a_frame__room_for_chains(void **state)
 {
-	struct cn_dpdk_conf dc = {.n_ports = 1, .port[0].mtu = 1500};
+	struct cn_dpdk_conf dc = {.n_ports = 1, .port[0] = {.device = "net_ring0", .mtu = 1500}};
 	struct cn_pool_conf pc = {.n = N_FRAMES, .elem_size = CN_POOL_ELEM};
 	uint32_t queued = CN_DPDK_TXQ + CN_DPDK_BURST;
 	uint32_t n = cn_mempool_frames(&dc, &pc);

@@ -116,11 +116,11 @@ static const struct command {
 	{"stats", cn_cmd_stats, "counters of the data plane and the client queues",
 		"usage: coronet stats [--prometheus] [PREFIX]\n"},
 	{"dpdk", cn_cmd_dpdk, "ports of the DPDK transport, their counters and packets",
-		"usage: coronet dpdk ports          link state, MAC address, buffers, load\n"
+		"usage: coronet dpdk ports          links, members, MAC address, buffers, load\n"
 		"       coronet dpdk stats [PORT]   the non-zero counters of a port and its card\n"
 		"       coronet dpdk capture -w FILE [OPTION]...   write its packets as pcapng\n"
 		"FILE may be - for the standard output. Ctrl-C ends a capture.\n"
-		"  --json               stats: print all counters as JSON\n"
+		"  --json               print the links, or all counters, as JSON\n"
 		"  --port PORT          capture: only this port\n"
 		"  -c, --count N        capture: end after so many packets\n"
 		"  --duration SECONDS   capture: end after this time\n"

@@ -40,7 +40,7 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
     dep_libcmap, dep_libcpg, dep_libvotequorum, dep_authkey, dep_preflight, dep_coronet_replica,
-    dep_xdp_interface],
+    dep_dpdk_net, dep_xdp_interface],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

@@ -16,6 +16,10 @@ executable('hostile_client', 'programs/hostile.c', 'programs/hostile_client.c',
 executable('send_frames', 'programs/send_frames.c', dependencies: [dep_assert_abort, dep_transport])
 # Preloaded into a daemon by test_dpdk_silence.py and, in the guest, by tests/vm/test_dpdk.py.
 shared_library('no_malloc', 'programs/no_malloc.c')
+# Preloaded into a daemon by test_dpdk_bond.py and, in the guest, by tests/vm/test_dpdk_bond.py.
+if dep_dpdk.found()
+  shared_library('card_faults', 'programs/card_faults.c', dependencies: [dep_dpdk, dep_threads])
+endif
 # Preloaded into a daemon by disks.py.
 shared_library('bad_disk', 'programs/bad_disk.c')
 # Preloaded into a replica by test_durable_edges.py.

@@ -10,6 +10,7 @@
 #define AMAZON     0x1d0fu
 #define INTEL      0x8086u
 #define MELLANOX   0x15b3u
+#define MICROSOFT  0x1414u
 #define SOLARFLARE 0x1924u
 
 static const uint16_t mlx4[] = {0x1003, 0x1004, 0x1007, 0};
@@ -61,6 +62,12 @@ static const struct cn_card_family families[] = {
 		.advice = "its low-latency queues need write combining: igb_uio with "
 			  "wc_activate=1, or a vfio-pci that has it"},
 	{.name = "sfc", .vendor = SOLARFLARE},
+	{.name = "mana",
+		.vendor = MICROSOFT,
+		.objection =
+			"a MANA cannot be a port, since Azure sends a part of its traffic through "
+			"netvsc: leave it on its kernel driver, and name the interface above it, "
+			"such as eth1"},
 };
 
 static bool has_device(const struct cn_card_family *f, uint16_t device)

@@ -18,6 +18,7 @@ struct cn_card_family {
 	const char
 		*firmware; /**< file below /lib/firmware without which it does not start; or NULL */
 	const char *advice;      /**< what else is worth knowing; or NULL */
+	const char *objection;   /**< why it cannot be a port, and what helps; NULL: it can */
 	const uint16_t *devices; /**< PCI device ids, ending with 0; NULL: all of the vendor */
 	uint16_t vendor;
 	bool is_virtual; /**< a virtual function: it lacks the interrupt that uio_pci_generic needs

@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_card.h"
 #include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_links.h"
 #include "apps/coronet/doctor/doctor_patience.h"
@@ -11,6 +12,7 @@
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
+#include "dataplane/transport/dpdk/bond_args.h"
 #include "rings/base/descriptor.h"
 
 #include <stdio.h>
@@ -21,28 +23,6 @@
 /** Hugepages for frames at the standard MTU: a fixed part, and 4 KiB per frame of the window. */
 #define FIXED_MIB             16u
 #define WINDOW_FRAMES_PER_MIB 256u
-
-/** The address of a PCI device, in full; false: it is a virtual one. */
-static bool pci_of(const char *device, char *ret, size_t cap)
-{
-	unsigned domain = 0;
-	unsigned bus;
-	unsigned dev;
-	unsigned func;
-
-	if (device == NULL ||
-		// NOLINTNEXTLINE(cert-err34-c): what does not fit is no address
-		(sscanf(device, "%x:%x:%x.%x", &domain, &bus, &dev, &func) != 4 &&
-			// NOLINTNEXTLINE(cert-err34-c)
-			sscanf(device, "%x:%x.%x", &bus, &dev, &func) != 3)) {
-		return false;
-	}
-	if (strchr(device, ':') == strrchr(device, ':')) {
-		domain = 0;
-	}
-	(void)snprintf(ret, cap, "%04x:%02x:%02x.%x", domain, bus, dev, func);
-	return true;
-}
 
 static void fill_dpdk(
 	const struct cn_conf *c, struct cn_doctor_patient *p, char names[CN_DOCTOR_CORES][40])
@@ -58,11 +38,9 @@ static void fill_dpdk(
 		p->n_cores++;
 		core->cpu = port->poll_core;
 		core->spins = port->idle != CN_CONF_BLOCK;
-		if (pci_of(port->device, names[i], sizeof names[i])) {
-			core->device = names[i];
-			core->devargs = port->device;
-			pci = true;
-		}
+		core->devargs = port->device;
+		core->device = cn_doctor_card_address(port->device, names[i]) ? names[i] : NULL;
+		pci = pci || (port->device != NULL && cn_bond_args_has_hardware(port->device));
 	}
 	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
 		p->hugepages_mib = c->dpdk.memory_mib;

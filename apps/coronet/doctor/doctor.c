@@ -171,9 +171,7 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 	}
 	for (uint32_t i = 0; i < p->n_cores && i < CN_DOCTOR_CORES; i++) {
 		const struct cn_doctor_core *c = &p->core[i];
-		if (c->device != NULL) {
-			cn_doctor_card(&x, c);
-		}
+		cn_doctor_card(&x, c);
 		if (c->cpu < 0) {
 			cn_doctor_say(&x, !c->spins, "poll thread %u: not pinned%s", i,
 				c->spins ? ", and it busy-polls: set poll_core" : "");

@@ -6,19 +6,23 @@
 #include "apps/coronet/doctor/doctor_card.h"
 
 #include "apps/coronet/doctor/card_family.h"
+#include "dataplane/transport/dpdk/bond_args.h"
+#include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/bits.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define PCI_DIR "/sys/bus/pci/devices"
+#define PCI_DIR   "/sys/bus/pci/devices"
+#define VMBUS_DIR "/sys/bus/vmbus/devices"
 
 /** A card that the host has. */
 struct card {
 	const char *address;
 	const struct cn_card_family *family;
 	char driver[CN_DOCTOR_PATH]; /**< in the kernel */
+	bool is_member;              /**< of a bond */
 };
 
 static uint16_t read_id(const struct cn_doctor *x, const char *address, const char *which)
@@ -29,12 +33,12 @@ static uint16_t read_id(const struct cn_doctor *x, const char *address, const ch
 	return (uint16_t)strtoul(line, NULL, 16);
 }
 
-static void read_driver(const struct cn_doctor *x, struct card *card)
+static void read_driver(const struct cn_doctor *x, const char *bus_dir, struct card *card)
 {
 	char path[CN_DOCTOR_PATH];
 	char target[CN_DOCTOR_PATH] = "";
 
-	(void)snprintf(path, sizeof path, "%s" PCI_DIR "/%s/driver", x->p->root, card->address);
+	(void)snprintf(path, sizeof path, "%s%s/%s/driver", x->p->root, bus_dir, card->address);
 	(void)snprintf(card->driver, sizeof card->driver, "%s",
 		readlink(path, target, sizeof target - 1) > 0 ? basename(target) : "no driver");
 }
@@ -130,8 +134,10 @@ static void check_devarg(struct cn_doctor *x, const struct card *card, const cha
 	if (devargs == NULL || strstr(devargs, key) == NULL) {
 		cn_doctor_say(x, false,
 			"device %s: %s delays received packets by default: append `,%s` to "
-			"dpdk.port.device",
-			card->address, card->family->name, wanted);
+			"%s",
+			card->address, card->family->name, wanted,
+			card->is_member ? "the member, as in member=[ADDRESS,KEY=VALUE]"
+					: "dpdk.port.device");
 	}
 }
 
@@ -158,9 +164,10 @@ static void check_numa(struct cn_doctor *x, const struct cn_doctor_core *c)
 	}
 }
 
-void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c)
+static void check_pci(struct cn_doctor *x, const struct cn_doctor_core *c, bool is_member)
 {
-	struct card card = {.address = c->device};
+	struct card card = {.address = c->device, .is_member = is_member};
+	const char *advice;
 	char path[CN_DOCTOR_PATH];
 
 	(void)snprintf(path, sizeof path, PCI_DIR "/%s", c->device);
@@ -171,10 +178,16 @@ void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c)
 	}
 	card.family = cn_card_family_find(
 		read_id(x, c->device, "vendor"), read_id(x, c->device, "device"));
-	read_driver(x, &card);
+	read_driver(x, PCI_DIR, &card);
+	if (card.family->objection != NULL) {
+		cn_doctor_say(x, false, "device %s: %s", c->device, card.family->objection);
+		return;
+	}
+	advice = is_member && card.family->kernel_driver != NULL
+			 ? "a bond takes the whole port, so its interface must have no addresses"
+			 : card.family->advice;
 	cn_doctor_say(x, true, "device %s: family %s%s%s", c->device, card.family->name,
-		card.family->advice != NULL ? "; " : "",
-		card.family->advice != NULL ? card.family->advice : "");
+		advice != NULL ? "; " : "", advice != NULL ? advice : "");
 	if (card.family->kernel_driver != NULL) {
 		check_bifurcated(x, &card);
 	} else {
@@ -187,4 +200,91 @@ void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c)
 		check_devarg(x, &card, c->devargs);
 	}
 	check_numa(x, c);
+}
+
+static void check_vmbus(struct cn_doctor *x, const char *device)
+{
+	char uuid[CN_DOCTOR_CARD_NAME];
+	char path[CN_DOCTOR_PATH];
+	struct card card = {.address = uuid};
+
+	(void)snprintf(uuid, sizeof uuid, "%.36s", device);
+	(void)snprintf(path, sizeof path, VMBUS_DIR "/%s", uuid);
+	read_driver(x, VMBUS_DIR, &card);
+	if (!cn_doctor_exists(x, path)) {
+		cn_doctor_say(x, false,
+			"device %s: no such VMBus device on this host: see `readlink "
+			"/sys/class/net/eth1/device`",
+			uuid);
+	} else if (strcmp(card.driver, "uio_hv_generic") != 0) {
+		cn_doctor_say(x, false,
+			"device %s: bound to %s: `driverctl -b vmbus set-override %s "
+			"uio_hv_generic`",
+			uuid, card.driver, uuid);
+	} else {
+		cn_doctor_say(x, true, "device %s: family netvsc, on uio_hv_generic", uuid);
+	}
+}
+
+static void check_bond(struct cn_doctor *x, const struct cn_doctor_core *c)
+{
+	const char *devices[CN_DOCTOR_CORES];
+	struct cn_bond_args bond;
+	char why[2 * CN_DPDK_DEVICE_MAX];
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < x->p->n_cores && i < CN_DOCTOR_CORES; i++) {
+		if (x->p->core[i].devargs != NULL) {
+			devices[n++] = x->p->core[i].devargs;
+		}
+	}
+	if (cn_bond_args_read(c->devargs, why, sizeof why, &bond) != 0 ||
+		cn_bond_args_check_distinct(devices, n, why, sizeof why) != 0) {
+		cn_doctor_say(x, false, "%s", why);
+		return;
+	}
+	for (uint32_t i = 0; i < bond.n_members; i++) {
+		char address[CN_DOCTOR_CARD_NAME];
+		struct cn_doctor_core member = *c;
+		member.device = address;
+		member.devargs = bond.member[i];
+		if (cn_doctor_card_address(member.devargs, address)) {
+			check_pci(x, &member, true);
+		} else if (cn_device_name_is_vmbus(member.devargs)) {
+			check_vmbus(x, member.devargs);
+		}
+	}
+}
+
+void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c)
+{
+	if (c->device != NULL) {
+		check_pci(x, c, false);
+	} else if (c->devargs != NULL && cn_device_name_is_bond(c->devargs)) {
+		check_bond(x, c);
+	} else if (c->devargs != NULL && cn_device_name_is_vmbus(c->devargs)) {
+		check_vmbus(x, c->devargs);
+	}
+}
+
+bool cn_doctor_card_address(const char *device, char *ret)
+{
+	bool has_domain;
+	unsigned domain = 0;
+	unsigned bus;
+	unsigned dev;
+	unsigned func;
+
+	if (device == NULL || !cn_device_name_is_pci(device)) {
+		return false;
+	}
+	/* NOLINTBEGIN(cert-err34-c): what does not fit is no address */
+	has_domain = sscanf(device, "%x:%x:%x.%x", &domain, &bus, &dev, &func) == 4;
+	if (!has_domain && sscanf(device, "%x:%x.%x", &bus, &dev, &func) != 3) {
+		return false;
+	}
+	/* NOLINTEND(cert-err34-c) */
+	(void)snprintf(ret, CN_DOCTOR_CARD_NAME, "%04x:%02x:%02x.%x", has_domain ? domain : 0, bus,
+		dev, func);
+	return true;
 }

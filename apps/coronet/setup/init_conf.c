@@ -17,7 +17,7 @@
 /* No value made of these can end a line or a section of the file. */
 #define NAME_CHARS    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define ADDRESS_CHARS NAME_CHARS ":%"
-#define DEVICE_CHARS  NAME_CHARS ":,=/"
+#define DEVICE_CHARS  NAME_CHARS ":,=/[]"
 /** Longest name, address or device [bytes], as for a host name. */
 #define WORD_MAX 253u
 /** The highest value of totem.poll_core. */

@@ -41,14 +41,15 @@ static const struct cn_stats_page *map_counters(const char *command)
 	return NULL;
 }
 
-static int print_ports(const struct cn_stats_page *page)
+static int print_ports(const struct cn_stats_page *page, bool json)
 {
 	static struct cn_stats_page before;
 	struct timespec t = {.tv_nsec = MEASURE_NS};
 
 	before = *page;
 	(void)nanosleep(&t, NULL); /* woken early it is less exact */
-	if (cn_dpdk_ports_print(&before, page, stdout) == 0) {
+	if ((json ? cn_dpdk_ports_print_json(page, stdout)
+		  : cn_dpdk_ports_print(&before, page, stdout)) == 0) {
 		(void)fputs(
 			"coronet dpdk: the daemon has no DPDK port: totem.transport is not dpdk\n",
 			stderr);
@@ -128,10 +129,10 @@ static bool read_stats_arguments(int argc, char **argv, uint32_t *port, bool *js
 int cn_cmd_dpdk(int argc, char **argv)
 {
 	const char *verb = argc > 1 ? argv[1] : "";
-	bool ports = strcmp(verb, "ports") == 0 && argc == 2;
+	bool json = argc == 3 && strcmp(argv[2], "--json") == 0;
+	bool ports = strcmp(verb, "ports") == 0 && (argc == 2 || json);
 	const struct cn_stats_page *page;
 	uint32_t port = 0;
-	bool json = false;
 
 	if (strcmp(verb, "capture") == 0) {
 		return cn_cmd_capture(argc - 1, argv + 1);
@@ -144,7 +145,7 @@ int cn_cmd_dpdk(int argc, char **argv)
 	if (page == NULL) {
 		return CN_CMD_FAILED;
 	}
-	return ports ? print_ports(page) : print_stats(page, port, json);
+	return ports ? print_ports(page, json) : print_stats(page, port, json);
 }
 
 int cn_cmd_rdma(int argc, char **argv)

@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/status/dpdk_ports.h"
 
+#include "dataplane/transport/dpdk/dpdk_conf.h"
 #include "rings/base/key_name.h"
 
 #include <inttypes.h>
@@ -59,6 +60,49 @@ static const char *use_of(const struct cn_stats_page *now, uint32_t port)
 	return value(now, port, "link_ready") != 0 ? "ready" : "not used";
 }
 
+/** @param card what comes before the names of a card's values; they are 0 if they are unknown */
+static void print_link(const struct cn_stats_page *now, uint32_t port, const char *card, FILE *out)
+{
+	uint64_t mbps = value(now, port, CN_KEY_NAME("%sspeed_mbps", card));
+	uint64_t fec = value(now, port, CN_KEY_NAME("%sfec", card));
+
+	if (mbps != 0) {
+		(void)fprintf(out, ", speed %" PRIu64 " Mbit/s", mbps);
+	}
+	if (fec != CN_DPDK_FEC_NONE) {
+		(void)fprintf(out, ", FEC %s", cn_dpdk_fec_name(fec));
+	}
+}
+
+static bool has_member(const struct cn_stats_page *now, uint32_t port, uint32_t number)
+{
+	return find(now, port, CN_KEY_NAME("member.%u.link_up", number)) != NULL;
+}
+
+/** Prints a member's PCI address between two texts. @return false: it has none */
+static bool print_pci(uint64_t pci, const char *before, const char *after, FILE *out)
+{
+	if (pci != 0) {
+		(void)fprintf(out, "%s%04x:%02x:%02x.%x%s", before, (unsigned)(pci >> 16),
+			(unsigned)(pci >> 8) & 255, (unsigned)(pci >> 3) & 31, (unsigned)pci & 7,
+			after);
+	}
+	return pci != 0;
+}
+
+static void print_member(const struct cn_stats_page *now, uint32_t port, uint32_t number, FILE *out)
+{
+	const char *card = CN_KEY_NAME("member.%u.", number);
+
+	(void)fprintf(out, "  member %u", number);
+	(void)print_pci(value(now, port, CN_KEY_NAME("%spci", card)), " (", ")", out);
+	(void)fprintf(out, ": link %s, %s",
+		value(now, port, CN_KEY_NAME("%slink_up", card)) != 0 ? "up" : "down",
+		value(now, port, CN_KEY_NAME("%sactive", card)) != 0 ? "active" : "not active");
+	print_link(now, port, card, out);
+	(void)fputc('\n', out);
+}
+
 static void print_port(const struct cn_stats_page *before, const struct cn_stats_page *now,
 	uint32_t port, FILE *out)
 {
@@ -80,9 +124,14 @@ static void print_port(const struct cn_stats_page *before, const struct cn_stats
 		value(now, port, "rx_packets"), value(now, port, "tx_packets"),
 		walk(now, port, "drop_", NULL), value(now, port, "cycles_per_poll"));
 	if (polls == 0) {
-		(void)fputs("asleep\n", out);
+		(void)fputs("asleep", out);
 	} else {
-		(void)fprintf(out, "busy %.1f %%\n", 100.0 * (double)busy / (double)polls);
+		(void)fprintf(out, "busy %.1f %%", 100.0 * (double)busy / (double)polls);
+	}
+	print_link(now, port, "", out);
+	(void)fputc('\n', out);
+	for (uint32_t member = 0; has_member(now, port, member); member++) {
+		print_member(now, port, member, out);
 	}
 }
 
@@ -98,6 +147,52 @@ uint32_t cn_dpdk_ports_print(
 		}
 	}
 	return n;
+}
+
+static void print_link_json(
+	const struct cn_stats_page *p, uint32_t port, const char *card, FILE *out)
+{
+	uint64_t mbps = value(p, port, CN_KEY_NAME("%sspeed_mbps", card));
+	uint64_t fec = value(p, port, CN_KEY_NAME("%sfec", card));
+
+	(void)fprintf(out, "\"link_up\": %s, \"speed_mbps\": %s, \"fec\": %s",
+		value(p, port, CN_KEY_NAME("%slink_up", card)) != 0 ? "true" : "false",
+		mbps != 0 ? CN_KEY_NAME("%" PRIu64, mbps) : "null",
+		fec != CN_DPDK_FEC_NONE ? CN_KEY_NAME("\"%s\"", cn_dpdk_fec_name(fec)) : "null");
+}
+
+static void print_member_json(
+	const struct cn_stats_page *p, uint32_t port, uint32_t number, FILE *out)
+{
+	const char *card = CN_KEY_NAME("member.%u.", number);
+
+	(void)fprintf(out, "%s{\"pci\": ", number != 0 ? ", " : "");
+	if (!print_pci(value(p, port, CN_KEY_NAME("%spci", card)), "\"", "\"", out)) {
+		(void)fputs("null", out);
+	}
+	(void)fprintf(out, ", \"active\": %s, ",
+		value(p, port, CN_KEY_NAME("%sactive", card)) != 0 ? "true" : "false");
+	print_link_json(p, port, card, out);
+	(void)fputc('}', out);
+}
+
+uint32_t cn_dpdk_ports_print_json(const struct cn_stats_page *page, FILE *out)
+{
+	uint32_t port = 0;
+
+	(void)fputs("{\"ports\": [", out);
+	for (; find(page, port, "link_up") != NULL; port++) {
+		(void)fprintf(out, "%s{\"port\": %u, \"use\": \"%s\", ", port != 0 ? ", " : "",
+			port, use_of(page, port));
+		print_link_json(page, port, "", out);
+		(void)fputs(", \"members\": [", out);
+		for (uint32_t member = 0; has_member(page, port, member); member++) {
+			print_member_json(page, port, member, out);
+		}
+		(void)fputs("]}", out);
+	}
+	(void)fputs("]}\n", out);
+	return port;
 }
 
 bool cn_dpdk_ports_print_stats(const struct cn_stats_page *page, uint32_t number, FILE *out)

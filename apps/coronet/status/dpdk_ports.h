@@ -25,6 +25,9 @@
 CN_MUST_CHECK uint32_t cn_dpdk_ports_print(
 	const struct cn_stats_page *before, const struct cn_stats_page *now, FILE *out);
 
+/** Prints the links of the ports and of their members as JSON. @return ports printed. @role any */
+CN_MUST_CHECK uint32_t cn_dpdk_ports_print_json(const struct cn_stats_page *page, FILE *out);
+
 /**
  * Prints the counters of a port that are not zero, one per line.
  *

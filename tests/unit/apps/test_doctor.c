@@ -24,8 +24,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CPU "/sys/devices/system/cpu"
-#define PCI "/sys/bus/pci/devices/0000:3b:00.0"
+#define CPU    "/sys/devices/system/cpu"
+#define PCI    "/sys/bus/pci/devices/0000:3b:00.0"
+#define NETVSC "f8615163-0001-1000-2000-000d3a6f1b2c"
 
 static char root[64];
 static char said[8192];
@@ -224,6 +225,43 @@ static void cn_doctor_examine__one_thing_wrong__found_with_what_helps(void **sta
 		}
 		put(cases[i].path, was);
 	}
+	assert_int_equal(examine(&p), 0);
+}
+
+static void cn_doctor_examine__bond__each_member_is_a_card(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	p.core[0].device = NULL;
+	p.core[0].devargs = "net_bonding0,mode=1,slave=3b:00.0,member=net_null0";
+	assert_int_equal(examine(&p), 0);
+	bind_to("ixgbe");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "device 0000:3b:00.0: bound to ixgbe"));
+	p.core[0].devargs = "net_bonding0,slave=3b:00.0";
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "the bond has no mode"));
+}
+
+static void cn_doctor_examine__azure__no_advice_of_vfio(void **state)
+{
+	struct cn_doctor_patient p = patient();
+	char path[256];
+
+	(void)state;
+	put(PCI "/vendor", "0x1414");
+	bind_to("mana");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "a MANA cannot be a port"));
+	assert_null(strstr(said, "vfio"));
+	p.core[0].device = NULL;
+	p.core[0].devargs = NETVSC;
+	put("/sys/bus/vmbus/devices/" NETVSC "/class_id", "");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "set-override " NETVSC " uio_hv_generic"));
+	(void)snprintf(path, sizeof path, "%s/sys/bus/vmbus/devices/" NETVSC "/driver", root);
+	assert_int_equal(symlink("../../drivers/uio_hv_generic", path), 0);
 	assert_int_equal(examine(&p), 0);
 }
 
@@ -602,6 +640,8 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__one_thing_wrong__found_with_what_helps),
 		ON_A_HOST(cn_doctor_patience__short_beside_sbd_without_disk__to_be_fixed),
 		ON_A_HOST(cn_doctor_examine__device__driver_and_iommu),
+		ON_A_HOST(cn_doctor_examine__bond__each_member_is_a_card),
+		ON_A_HOST(cn_doctor_examine__azure__no_advice_of_vfio),
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),

@@ -55,6 +55,24 @@ static FILE *open_said(void)
 	return f;
 }
 
+static void cn_dpdk_ports_print__bond__a_line_for_each_member(void **state)
+{
+	FILE *f = open_said();
+
+	(void)state;
+	add("dpdk.0.", "speed_mbps", 0, 25000);
+	add("dpdk.0.member.0.", "link_up", 0, 0);
+	add("dpdk.0.member.1.", "link_up", 0, 1);
+	add("dpdk.0.member.1.", "active", 0, 1);
+	add("dpdk.0.member.1.", "pci", 0, 0x13b11);
+	add("dpdk.0.member.1.", "fec", 0, 4);
+	assert_int_equal(cn_dpdk_ports_print(&before, &now, f), 2);
+	(void)fclose(f);
+	assert_non_null(
+		strstr(said, ", speed 25000 Mbit/s\n  member 0: link down, not active\n"
+			     "  member 1 (0001:3b:02.1): link up, active, FEC rs\nport 1:"));
+}
+
 static void cn_dpdk_ports_print__two_ports__a_line_each(void **state)
 {
 	FILE *f = open_said();
@@ -101,6 +119,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(cn_dpdk_ports_print__two_ports__a_line_each, fill),
+		cmocka_unit_test_setup(cn_dpdk_ports_print__bond__a_line_for_each_member, fill),
 		cmocka_unit_test_setup(cn_dpdk_ports_print__no_port__nothing, fill),
 		cmocka_unit_test_setup(cn_dpdk_ports_print_stats__port__without_the_zeros, fill),
 	};

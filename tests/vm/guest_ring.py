@@ -85,6 +85,7 @@ class Ring:
         while self.members(i) is None:
             if self.daemons[i].poll() is not None or time.monotonic() > deadline:
                 raise Failed(f"node {i} does not come up:\n{self.daemons[i].text[-2000:]}")
+            time.sleep(1)  # each question takes processor time from the daemon
 
     def members(self, i):
         """Members of the node's ring; None if it does not answer."""

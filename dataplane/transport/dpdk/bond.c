@@ -244,8 +244,7 @@ static void log_state(const struct cn_dpdk_port *p, const struct cn_card *card, 
 {
 	static const char *const texts[] = {
 		[CN_MEMBER_DOWN] = "is down: check its cable and its port on the switch",
-		[CN_MEMBER_NO_LACP] = "has a link, but LACP does not agree: put its port on the "
-				      "switch into the bond's LACP group",
+		[CN_MEMBER_NO_LACP] = "has no LACP partner: check the LACP group on the switch",
 		[CN_MEMBER_BACKUP] = "is up, as a backup",
 		[CN_MEMBER_ACTIVE] = "is up and active"};
 

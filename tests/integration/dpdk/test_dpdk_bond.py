@@ -98,8 +98,8 @@ def cable(run, nodeids, member, is_in):
         if not is_in:
             fault(run, i, "link", member)
     if len(nodeids) == 1:
-        run.cluster.nodes[1].ip("link", "set", f"s{member}", *(["master", "sw"] if is_in
-                                                                else ["nomaster"]))
+        switch = ["master", "sw"] if is_in else ["nomaster"]
+        run.cluster.nodes[1].ip("link", "set", f"s{member}", *switch)
 
 
 def wait_members(run, nodeid, states, port=0):

@@ -1,4 +1,4 @@
-# Lock-free rings, arenas, wake-ups. Knows nothing of Totem.
+# Lock-free rings, arenas, wake-ups, and the limits of a process. Knows nothing of Totem.
 
 # AddressSanitizer sees use after put only if each frame is an allocation of its own.
 pool_store = get_option('b_sanitize').contains('address') ? 'ring/pool_heap.c' : 'ring/pool_bump.c'
@@ -14,6 +14,9 @@ rings_lib = static_library('rings',
   hugepages_map,
   'arena/resident.c',
   'arena/shm.c',
+  'process/cgroup.c',
+  'process/hugepage_room.c',
+  'process/privileges.c',
   'wake/wake.c',
   'wake/bell.c',
   'wake/linger.c',

@@ -1,6 +1,5 @@
 # corosync.conf: grammar, table of keys, plain values.
 config_src = files(
-  'cgroup.c',
   'conf.c',
   'apply/conf_addresses.c',
   'apply/conf_apply.c',
@@ -35,6 +34,6 @@ config_src = files(
   'schema/schema_rows.c')
 config_lib = static_library('config', config_src,
   include_directories: root_inc,
-  dependencies: [dep_secret, dep_threads])
+  dependencies: [dep_rings, dep_secret, dep_threads])
 dep_config = declare_dependency(link_with: config_lib, include_directories: root_inc,
-  dependencies: [dep_secret, dep_threads])
+  dependencies: [dep_rings, dep_secret, dep_threads])

@@ -4,7 +4,7 @@
  */
 #include "controlplane/config/rt_budget.h"
 
-#include "controlplane/config/cgroup.h"
+#include "rings/process/cgroup.h"
 
 #include <stdio.h>
 

@@ -8,8 +8,8 @@
  */
 #include "controlplane/host/control_internal.h"
 
-#include "controlplane/config/cgroup.h"
 #include "rings/arena/resident.h"
+#include "rings/process/cgroup.h"
 #include "rings/ring/pool.h"
 
 #include <string.h>

@@ -8,12 +8,13 @@
 #include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_links.h"
 #include "apps/coronet/doctor/doctor_patience.h"
+#include "apps/coronet/doctor/doctor_process.h"
 #include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
-#include "dataplane/transport/dpdk/bond_args.h"
 #include "rings/base/descriptor.h"
+#include "rings/process/privileges.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,8 +28,6 @@
 static void fill_dpdk(
 	const struct cn_conf *c, struct cn_doctor_patient *p, char names[CN_DOCTOR_CORES][40])
 {
-	bool pci = false;
-
 	for (uint32_t i = 0; i < CN_CONF_PORTS && i < CN_DOCTOR_CORES; i++) {
 		const struct cn_conf_port *port = &c->dpdk.port[i];
 		struct cn_doctor_core *core = &p->core[p->n_cores];
@@ -40,11 +39,11 @@ static void fill_dpdk(
 		core->spins = port->idle != CN_CONF_BLOCK;
 		core->devargs = port->device;
 		core->device = cn_doctor_card_address(port->device, names[i]) ? names[i] : NULL;
-		pci = pci || (port->device != NULL && cn_bond_args_has_hardware(port->device));
 	}
+	p->dpdk_memory_mib = c->dpdk.memory_mib;
 	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
 		p->hugepages_mib = c->dpdk.memory_mib;
-		p->hugepages_required = pci || c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
+		p->hugepages_required = c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
 	}
 }
 
@@ -96,6 +95,7 @@ static int examine(const struct cn_conf *c)
 		p.hugepages_mib += FIXED_MIB + c->totem.window_frames / WINDOW_FRAMES_PER_MIB;
 		p.hugepages_required = true;
 	}
+	cn_doctor_process_probe(&p);
 	return cn_doctor_examine(&p, stdout) == 0 ? CN_CMD_OK : CN_CMD_FAILED;
 }
 
@@ -146,6 +146,7 @@ static int run(const char *path, uint32_t nodeid)
 	if (err == 0) {
 		bool conf_ok = report_addresses(&l.diags);
 
+		(void)cn_privileges_raise_memlock(); /* as the daemon does first of all */
 		conf_ok &= cn_doctor_links(&l.conf, stdout) == 0;
 		conf_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
 		conf_ok &= cn_doctor_frames(&l.conf, stdout) == 0;

@@ -8,6 +8,7 @@
 #include "apps/coronet/doctor/doctor_hugepages.h"
 #include "apps/coronet/doctor/doctor_large.h"
 #include "apps/coronet/doctor/doctor_latency.h"
+#include "apps/coronet/doctor/doctor_process.h"
 #include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_realtime.h"
 
@@ -161,9 +162,9 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 	struct cn_doctor x = {.p = p, .out = out};
 	char path[CN_DOCTOR_PATH];
 
-	cn_doctor_hugepages(&x);
 	clocksource(&x);
 	cn_doctor_realtime(&x);
+	cn_doctor_process(&x);
 	cn_doctor_latency(&x);
 	cn_doctor_large(&x);
 	if (p->rdma != NULL) {
@@ -183,10 +184,19 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 				"CPU %d: does not exist on this host: correct poll_core", c->cpu);
 			continue;
 		}
+		if (c->is_refused) {
+			cn_doctor_say(&x, false,
+				"CPU %d: offline, or outside this process's cpuset: correct "
+				"poll_core, or "
+				"the CPUs of its container or unit",
+				c->cpu);
+			continue;
+		}
 		isolated(&x, (uint32_t)c->cpu);
 		interrupts(&x, (uint32_t)c->cpu);
 		governor(&x, (uint32_t)c->cpu);
 		siblings(&x, (uint32_t)c->cpu);
 	}
+	cn_doctor_hugepages(&x); /* after the cards, which may need them */
 	return x.n_fix;
 }

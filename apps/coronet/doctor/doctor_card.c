@@ -6,6 +6,7 @@
 #include "apps/coronet/doctor/doctor_card.h"
 
 #include "apps/coronet/doctor/card_family.h"
+#include "apps/coronet/doctor/doctor_process.h"
 #include "dataplane/transport/dpdk/bond_args.h"
 #include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/bits.h"
@@ -193,6 +194,7 @@ static void check_pci(struct cn_doctor *x, const struct cn_doctor_core *c, bool 
 	} else {
 		check_binding(x, &card);
 	}
+	cn_doctor_process_card(x, c->device);
 	if (card.family->firmware != NULL) {
 		check_firmware(x, &card);
 	}
@@ -222,6 +224,7 @@ static void check_vmbus(struct cn_doctor *x, const char *device)
 			"uio_hv_generic`",
 			uuid, card.driver, uuid);
 	} else {
+		x->card_needs_hugepages = true;
 		cn_doctor_say(x, true, "device %s: family netvsc, on uio_hv_generic", uuid);
 	}
 }

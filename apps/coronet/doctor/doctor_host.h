@@ -19,6 +19,15 @@ struct cn_doctor_core {
 	bool spins;          /**< it never sleeps */
 	const char *device;  /**< its PCI address; NULL: it has no PCI device */
 	const char *devargs; /**< dpdk.port.device as written, with its arguments; or NULL */
+	bool is_refused;     /**< the process may not run on that processor */
+};
+
+/** What the process may do. */
+struct cn_doctor_process {
+	uint64_t lockable;   /**< memory that it may pin for a device [bytes] */
+	bool locks_itself;   /**< it has no limit of locked memory, so that none is paged out */
+	bool lacks_realtime; /**< it may not have that priority */
+	bool is_root;
 };
 
 /** How the kernel limits the buffers of the daemon's sockets. */
@@ -35,6 +44,8 @@ struct cn_doctor_patient {
 	const char *root;        /**< where proc, sys and dev are: "" on a host */
 	uint32_t hugepages_mib;  /**< hugepages that are to be free [MiB]; 0: none are needed */
 	bool hugepages_required; /**< without them the daemon does not start */
+	uint32_t dpdk_memory_mib;
+	struct cn_doctor_process process;
 	const struct cn_doctor_rdma *rdma; /**< NULL: the transport is another */
 	bool sched_rr;                     /**< system.sched_rr */
 	bool exclusive;                    /**< totem.poll_core_exclusive */
@@ -55,6 +66,7 @@ struct cn_doctor {
 	const struct cn_doctor_patient *p;
 	FILE *out;
 	uint32_t n_fix;
+	bool card_needs_hugepages; /**< one has no IOMMU */
 };
 
 /** Prints a finding, marked `ok` or `FIX`. @role any */

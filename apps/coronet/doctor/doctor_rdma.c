@@ -10,6 +10,7 @@
 #include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -309,20 +310,15 @@ static void check_verbs(struct cn_doctor *x, struct port *p)
 
 static void locked_memory(struct cn_doctor *x)
 {
-	char line[CN_DOCTOR_LINE];
-	char soft[32];
+	uint64_t bytes = x->p->process.lockable;
 
-	if (!cn_doctor_read_field(x, "/proc/self/limits", "Max locked memory", line) ||
-		sscanf(line, "%31s", soft) != 1) {
-		return;
-	}
-	if (strcmp(soft, "unlimited") == 0 || strtoull(soft, NULL, 10) >= LOCKED_MIN) {
-		cn_doctor_say(x, true, "RDMA: %s bytes of memory may be locked", soft);
+	if (bytes >= LOCKED_MIN) {
+		cn_doctor_say(x, true, "RDMA: this process may lock enough memory");
 	} else {
 		cn_doctor_say(x, false,
-			"RDMA: only %s bytes of memory may be locked, unless the daemon is root: "
-			"LimitMEMLOCK=infinity in its unit, or `ulimit -l unlimited`",
-			soft);
+			"RDMA: this process may lock only %" PRIu64 " KiB of memory: "
+			"LimitMEMLOCK=infinity in its unit, `ulimit -l unlimited`, or CAP_IPC_LOCK",
+			bytes >> 10);
 	}
 }
 

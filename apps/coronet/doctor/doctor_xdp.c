@@ -8,9 +8,12 @@
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/xdp/permission.h"
 #include "dataplane/transport/dpdk/xdp/route.h"
+#include "dataplane/transport/dpdk/xdp/xsk.h"
 #include "dataplane/transport/socket.h"
+#include "rings/process/privileges.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
 #include <net/if.h>
@@ -157,6 +160,26 @@ static void check_card(struct cn_doctor *x, const char *device, const struct cn_
 	}
 }
 
+/** Each receive queue on which a peer's packets arrive gets a socket, whose buffers are pinned. */
+static void check_locked_memory(
+	struct cn_doctor *x, const char *device, const struct cn_xdp_interface *i, size_t n_peers)
+{
+	struct cn_doctor_xdp_card card = read_card(&i->card);
+	size_t n_sockets = CN_MAX(CN_MIN(card.n_queues, n_peers), (size_t)1);
+	uint64_t needed =
+		(n_sockets * cn_xsk_rx_buffers(card.mtu) + CN_XSK_TX_BUFFERS) * CN_XSK_BUFFER_LEN;
+	uint64_t lockable = cn_privileges_lockable();
+
+	if (lockable < needed && geteuid() == 0) {
+		cn_doctor_say(x, false,
+			"device %s: packets go through the kernel, because AF_XDP pins %" PRIu64
+			" KiB and this process may lock %" PRIu64
+			" KiB: raise its memlock limit, or "
+			"grant CAP_IPC_LOCK",
+			device, needed >> 10, lockable >> 10);
+	}
+}
+
 static void check_routes(struct cn_doctor *x, const struct cn_conf *c, unsigned link,
 	struct cn_xdp_route_source from)
 {
@@ -212,6 +235,7 @@ static void check_shared_port(struct cn_doctor *x, const struct cn_conf *c, unsi
 	}
 	if (has_xdp) {
 		check_card(x, p->device, &i);
+		check_locked_memory(x, p->device, &i, c->n_nodes - 1);
 	}
 	if (!i.card.has_carrier) {
 		cn_doctor_say(x, false,

@@ -9,6 +9,8 @@
 #include "controlplane/config/rt_budget.h"
 #include "controlplane/log/log.h"
 #include "rings/base/bits.h"
+#include "rings/process/cgroup.h"
+#include "rings/process/privileges.h"
 #include "rings/wake/slice.h"
 
 #include <errno.h>
@@ -33,15 +35,14 @@
 
 void cn_realtime_lock_memory(void)
 {
-	const struct rlimit unlimited = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
 	struct rlimit now = {0};
 
 	/*
 	 * Under a limit, locking what is to come would have later mappings refused as soon as their
 	 * address space exceeds it: the daemon would fail in the middle of its work.
 	 */
-	if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0 &&
-		(getrlimit(RLIMIT_MEMLOCK, &now) != 0 || now.rlim_cur != RLIM_INFINITY)) {
+	if (!cn_privileges_raise_memlock()) {
+		(void)getrlimit(RLIMIT_MEMLOCK, &now); /* cannot fail */
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"Memory is not locked (the limit is %llu KiB): paging may delay the ring. "
 			"Raise the memlock limit (LimitMEMLOCK=infinity).",
@@ -208,11 +209,28 @@ static bool enter(const struct cn_conf *conf)
 	return true;
 }
 
+/** A CPU quota does not apply to real-time threads. */
+static void warn_of_quota(const struct cn_conf *conf)
+{
+	bool is_dpdk = conf->totem.transport == CN_CONF_DPDK;
+	uint32_t n_spinning = !is_dpdk && conf->totem.idle != CN_CONF_BLOCK;
+	char why[CN_CGROUP_WHY_MAX];
+
+	for (uint32_t i = 0; i < CN_CONF_PORTS && is_dpdk; i++) {
+		n_spinning +=
+			conf->dpdk.port[i].configured && conf->dpdk.port[i].idle != CN_CONF_BLOCK;
+	}
+	if (cn_cgroup_throttles("", n_spinning, why, sizeof why)) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "The poll thread will be throttled: %s.", why);
+	}
+}
+
 bool cn_realtime_enter(const struct cn_conf *conf)
 {
 	if (enter(conf)) {
 		return true;
 	}
+	warn_of_quota(conf);
 	if (!busy_polls(conf, false)) {
 		cn_slice_ask(CN_SLICE_SHORT);
 	}

@@ -11,6 +11,7 @@
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
+#include "dataplane/transport/dpdk/eal_memory.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
 #include "dataplane/transport/dpdk/trunk.h"
@@ -239,7 +240,9 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 	t->dpdk = *conf->dpdk;
 	t->mem = &memory;
 	rc = open_ports(t, errbuf, errlen);
-	if (rc == 0) {
+	if (rc != 0) {
+		cn_eal_memory_explain(&t->dpdk, errbuf, errlen);
+	} else {
 		rc = cn_trunk_open(t, errbuf, errlen);
 	}
 	if (rc == 0) {

@@ -312,6 +312,7 @@ int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 					: strerrordesc_np(-rc));
 		cn_eal_log_append(errbuf, errlen);
 		cn_eal_blame(conf, line_to_blame(conf, errbuf), errbuf, errlen);
+		cn_eal_memory_explain(conf, errbuf, errlen);
 	}
 	if (!env.started) {
 		cn_eal_log_close();
@@ -372,10 +373,8 @@ void cn_eal_remark(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errle
 	/* Who left the choice to us is told when it costs speed. */
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_AUTO && !env.hugepages) {
 		append(errbuf, errlen,
-			"packet buffers use normal pages, because fewer hugepages are free than "
-			"the "
-			"%u MiB of dpdk.memory",
-			conf->memory_mib);
+			"packet buffers use normal pages, because dpdk.memory is %u MiB and %s",
+			conf->memory_mib, cn_eal_memory_lack());
 	}
 	for (uint32_t i = 0; i < user->n && !env.hugepages; i++) {
 		if (user->arg[i].needs_hugepages) {

@@ -1,29 +1,85 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Chooses the kind of pages on which DPDK starts; see eal_memory.h. */
+/* DPDK's start under the limits of this process; see eal_memory.h. */
 #include "dataplane/transport/dpdk/eal_memory.h"
 
+#include "dataplane/transport/dpdk/card_access.h"
+#include "dataplane/transport/dpdk/device_name.h"
+#include "dataplane/transport/dpdk/eal.h"
+#include "dataplane/transport/dpdk/eal_device.h"
 #include "dataplane/transport/dpdk/sysfs.h"
+#include "rings/process/hugepage_room.h"
+#include "rings/process/privileges.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
-/** Hugepages that the advice adds for the daemon's other buffers [MiB]. */
-#define HUGE_SPARE 128u
+#define TEXT_LEN 512u
+
+static char lack[TEXT_LEN];
 
 int cn_eal_memory_choose(
 	const struct cn_dpdk_conf *conf, bool *hugepages, char *errbuf, uint32_t errlen)
 {
-	uint64_t free_mib = cn_sysfs_free_hugepages();
+	struct cn_hugepage_room room = {0};
 
-	*hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO && free_mib >= conf->memory_mib;
+	*hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO &&
+		     cn_hugepage_room("", conf->memory_mib, &room);
+	if (conf->hugepages == CN_DPDK_HUGEPAGES_NO) {
+		(void)snprintf(lack, sizeof lack, "dpdk.hugepages is no");
+	} else if (room.refusal[0] != '\0') {
+		(void)snprintf(lack, sizeof lack, "%s", room.refusal);
+	} else {
+		(void)snprintf(lack, sizeof lack,
+			"only %" PRIu64 " MiB of hugepages are free: reserve more with `sysctl "
+			"vm.nr_hugepages=%" PRIu64 "`",
+			room.free_mib, room.advised_pages);
+	}
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !*hugepages) {
 		(void)snprintf(errbuf, errlen,
-			"dpdk.hugepages is yes and dpdk.memory %u MiB, but only %llu MiB of "
-			"hugepages are free: reserve more with `sysctl vm.nr_hugepages=%llu`",
-			conf->memory_mib, (unsigned long long)free_mib,
-			(unsigned long long)cn_sysfs_hugepages_for(
-				conf->memory_mib - free_mib + HUGE_SPARE));
+			"dpdk.hugepages is yes and dpdk.memory %u MiB, but %s", conf->memory_mib,
+			lack);
 		return -ENOMEM;
 	}
 	return 0;
+}
+
+const char *cn_eal_memory_lack(void)
+{
+	return lack;
+}
+
+/** @return true if the card lacks something, which is then in why[cap] */
+static bool find_lack(const struct cn_card_access *access, char *why, size_t cap)
+{
+	if (cn_eal_has_hugepages() || !cn_card_access_needs_hugepages(access)) {
+		return !cn_card_access_check(access, why, cap);
+	}
+	(void)snprintf(why, cap, "without an IOMMU it needs hugepages, but %.400s", lack);
+	return true;
+}
+
+void cn_eal_memory_explain(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
+{
+	char dir[CN_SYSFS_PATH];
+	const struct cn_card_access access = {.root = "",
+		.pci_dir = dir,
+		.memory_mib = conf->memory_mib,
+		.lockable = cn_privileges_lockable()};
+	struct cn_eal_devices devices;
+	char why[TEXT_LEN];
+	char error[TEXT_LEN];
+
+	cn_eal_device_list(conf, &devices);
+	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {
+		const char *address = cn_sysfs_pci_dir(d->name, dir);
+
+		if (cn_device_name_is_pci(d->name) && find_lack(&access, why, sizeof why)) {
+			(void)snprintf(error, sizeof error, "%s", errbuf);
+			(void)snprintf(errbuf, errlen, "device %s: %s. The start failed with: %s",
+				address, why, error);
+			return;
+		}
+	}
 }

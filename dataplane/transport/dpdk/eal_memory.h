@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Chooses the kind of pages on which DPDK starts. */
+/* Fits DPDK's start to the limits of this process, and names the limit at which it has failed. */
 #ifndef CN_EAL_MEMORY_H
 #define CN_EAL_MEMORY_H
 
@@ -17,5 +17,18 @@
  */
 CN_MUST_CHECK int cn_eal_memory_choose(
 	const struct cn_dpdk_conf *conf, bool *hugepages, char *errbuf, uint32_t errlen);
+
+/** @return why the last choice found too few hugepages, with the remedy; static. @role control */
+const char *cn_eal_memory_lack(void);
+
+/**
+ * If this process cannot drive one of the cards, puts the cause in front of an error of the start.
+ * The start is not refused beforehand, since a driver may need less than the check assumes.
+ *
+ * @param conf   settings
+ * @param errbuf [errlen] the error
+ * @role control
+ */
+void cn_eal_memory_explain(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen);
 
 #endif

@@ -15,6 +15,10 @@ dpdk_net_lib = static_library('dpdk_net',
 dep_dpdk_net = declare_dependency(link_with: dpdk_net_lib, include_directories: root_inc,
   dependencies: [dep_rings])
 
+# `coronet doctor` runs this check too.
+dep_card_access = declare_dependency(dependencies: dep_rings,
+  link_with: static_library('card_access', 'card_access.c', include_directories: root_inc))
+
 subdir('xdp')
 
 # DPDK's flags choose an instruction set: nobody else may see them.

@@ -1,23 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * PCI devices and hugepages as sysfs describes them; see sysfs.h.
+ * PCI devices as sysfs describes them; see sysfs.h.
  */
 #include "dataplane/transport/dpdk/sysfs.h"
 
 #include "rings/base/bits.h"
 
-#include <dirent.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define PCI_DIR     "/sys/bus/pci/devices"
-#define HUGE_DIR    "/sys/kernel/mm/hugepages"
-#define HUGE_PREFIX "hugepages-"
-/** Hugepage size if /proc/meminfo names none [KiB]. */
-#define HUGE_DEFAULT 2048u
+#define PCI_DIR "/sys/bus/pci/devices"
 
 /** @return the number behind the first line of a file that begins with `key`; 0: none */
 static uint64_t read_key(const char *path, const char *key)
@@ -72,32 +67,4 @@ void cn_sysfs_pci_driver(const char *device, char *ret, size_t cap)
 	target[CN_MAX(len, 0)] = '\0';
 	slash = strrchr(target, '/');
 	(void)snprintf(ret, cap, "%.60s", slash != NULL ? slash + 1 : target);
-}
-
-uint64_t cn_sysfs_free_hugepages(void)
-{
-	struct dirent **sizes = NULL;
-	int n = scandir(HUGE_DIR, &sizes, NULL, NULL);
-	uint64_t kib = 0;
-
-	for (int i = 0; i < n; i++) {
-		const char *name = sizes[i]->d_name;
-		if (strncmp(name, HUGE_PREFIX, strlen(HUGE_PREFIX)) == 0) {
-			char dir[CN_SYSFS_PATH];
-			(void)snprintf(dir, sizeof dir, HUGE_DIR "/%s", name);
-			kib += strtoull(name + strlen(HUGE_PREFIX), NULL, 10) *
-			       cn_sysfs_number(dir, "free_hugepages");
-		}
-		free(sizes[i]);
-	}
-	free(sizes);
-	return kib / 1024;
-}
-
-uint64_t cn_sysfs_hugepages_for(uint64_t mib)
-{
-	uint64_t kib = read_key("/proc/meminfo", "Hugepagesize:");
-
-	kib = kib != 0 ? kib : HUGE_DEFAULT;
-	return read_key("/proc/meminfo", "HugePages_Total:") + (mib * 1024 + kib - 1) / kib;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the kernel says about PCI devices and hugepages. Needs no DPDK. Like DPDK, it looks for PCI
+ * What the kernel says about PCI devices. Needs no DPDK. Like DPDK, it looks for PCI
  * devices in the directory that SYSFS_PCI_DEVICES names, if that variable is set.
  */
 #ifndef CN_SYSFS_H
@@ -27,11 +27,5 @@ const char *cn_sysfs_pci_dir(const char *device, char *ret);
 
 /** Reads the name [cap] of the kernel driver of a PCI device; empty: none. @role control */
 void cn_sysfs_pci_driver(const char *device, char *ret, size_t cap);
-
-/** @return free hugepages of all sizes [MiB]. @role control */
-uint64_t cn_sysfs_free_hugepages(void);
-
-/** @return the value of vm.nr_hugepages that makes `mib` more MiB free. @role control */
-uint64_t cn_sysfs_hugepages_for(uint64_t mib);
 
 #endif

@@ -80,6 +80,7 @@ static int healthy(void **state)
 	put("/sys/devices/system/node/node1/cpulist", "2-3");
 	put(PCI "/numa_node", "1");
 	put(PCI "/iommu_group", "");
+	put("/dev/vfio/vfio", "");
 	bind_to("vfio-pci");
 	return 0;
 }
@@ -103,6 +104,7 @@ static struct cn_doctor_patient patient(void)
 	return (struct cn_doctor_patient){.root = root,
 		.hugepages_mib = 256,
 		.hugepages_required = true,
+		.process.lockable = UINT64_MAX,
 		.n_cores = 1,
 		.core[0] = {.cpu = 2, .spins = true, .device = "0000:3b:00.0"}};
 }
@@ -362,6 +364,31 @@ static void cn_doctor_examine__optional_hugepages_missing__nothing_to_fix(void *
 	p.hugepages_required = false;
 	assert_int_equal(examine(&p), 0);
 	assert_non_null(strstr(said, "are optional"));
+	bind_to("uio_pci_generic");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "256 MiB needed"));
+}
+
+static void cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	p.dpdk_memory_mib = 256;
+	p.process.lockable = 8u << 20;
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "256 MiB, but this process may lock only 8192 KiB"));
+	bind_to("uio_pci_generic");
+	assert_int_equal(examine(&p), 0);
+	put(PCI "/uio/uio3/name", "uio_pci_generic");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "cannot open /dev/uio3"));
+	put(PCI "/infiniband_verbs/uverbs2/ibdev", "mlx5_2");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "cannot open /dev/infiniband/uverbs2"));
+	put("/dev/infiniband/uverbs2", "");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "LimitMEMLOCK=infinity"));
 }
 
 #define MLX5 "/sys/class/infiniband/mlx5_1"
@@ -379,7 +406,6 @@ static struct cn_doctor_patient rdma_host(void)
 	put("/dev/infiniband/rdma_cm", "");
 	put("/dev/infiniband/uverbs1", "");
 	put("/etc/libibverbs.d/mlx5.driver", "");
-	put("/proc/self/limits", "Max locked memory  unlimited  unlimited  bytes");
 	put("/sys/class/net/eth0/address", "02:00:00:00:00:07");
 	put("/sys/class/infiniband_verbs/uverbs0/ibdev", "mlx5_0");
 	put("/sys/class/infiniband_verbs/uverbs1/ibdev", "mlx5_1");
@@ -391,7 +417,8 @@ static struct cn_doctor_patient rdma_host(void)
 	put(MLX5 "/ports/2/gids/1", "0000:0000:0000:0000:0000:0000:0000:0000");
 	put(MLX5 "/ports/2/gids/2", "0000:0000:0000:0000:0000:ffff:0a00:0001");
 	put(MLX5 "/ports/2/pkeys/0", "0xffff");
-	return (struct cn_doctor_patient){.root = root, .rdma = &rdma};
+	return (struct cn_doctor_patient){
+		.root = root, .rdma = &rdma, .process.lockable = UINT64_MAX};
 }
 
 static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
@@ -491,8 +518,6 @@ static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
 		{"/etc/libibverbs.d/mlx5.driver", NULL, "ibverbs-providers"},
 		{MLX5 "/ports/2/gids/2", NULL, "no RDMA device has this node's address 10.0.0.1"},
 		{MLX5 "/ports/2/state", "1: DOWN", "not active (1: DOWN)"},
-		{"/proc/self/limits", "Max locked memory  8388608  8388608  bytes",
-			"LimitMEMLOCK=infinity"},
 	};
 	struct cn_doctor_patient p;
 
@@ -510,6 +535,10 @@ static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
 		assert_int_equal(examine(&p), 1);
 		assert_non_null(strstr(said, cases[i].says));
 	}
+	p = rdma_host();
+	p.process.lockable = 8u << 20;
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "may lock only 8192 KiB"));
 	p.rdma = NULL;
 	assert_int_equal(examine(&p), 0);
 	assert_null(strstr(said, "RDMA"));
@@ -645,6 +674,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
+		ON_A_HOST(cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it),
 		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address),
 		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),

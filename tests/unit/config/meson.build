@@ -23,4 +23,4 @@ conf_counted_lib = static_library('conf_counted', config_src, cmap_src, prefligh
 test('config_conf_scale', executable('test_conf_scale', 'test_conf_scale.c',
   '../support/large_conf.c',
   link_with: conf_counted_lib,
-  dependencies: [dep_unit, dep_secret, dep_threads]), suite: 'unit')
+  dependencies: [dep_unit, dep_rings, dep_secret, dep_threads]), suite: 'unit')

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A process's control groups and its room for memory, over a tree like /proc and /sys. */
+/* A process's control groups and what they leave it, over a tree like /proc and /sys. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,8 @@
 
 #include <cmocka.h>
 
-#include "controlplane/config/cgroup.h"
+#include "rings/process/cgroup.h"
+#include "rings/process/hugepage_room.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -116,6 +117,57 @@ static void a_container_sees_its_group_at_the_top(void **state)
 	expect_room(6000, "memory.limit_in_bytes");
 }
 
+#define PAGES "/sys/kernel/mm/hugepages/hugepages-"
+
+/** @param refusal a part of it; NULL: the pages can be had */
+static void expect_hugepages(uint64_t mib, const char *refusal)
+{
+	struct cn_hugepage_room room;
+
+	assert_int_equal(cn_hugepage_room(root, mib, &room), refusal == NULL);
+	assert_non_null(strstr(room.refusal, refusal != NULL ? refusal : ""));
+}
+
+static void hugepages_count_in_the_sizes_that_dpdk_would_take(void **state)
+{
+	(void)state;
+	put("/proc/self/cgroup", "0::/pod/a");
+	put(PAGES "2048kB/free_hugepages", "1024");
+	put(PAGES "1048576kB/free_hugepages", "2");
+	put(V2 "/pod/hugetlb.1GB.max", "0");
+	put(V2 "/pod/a/hugetlb.2MB.max", "max");
+	expect_hugepages(256, NULL);
+	expect_hugepages(1024, "/pod/hugetlb.1GB.max");
+	put(V2 "/pod/a/hugetlb.2MB.rsvd.max", "268435456");
+	expect_hugepages(256, NULL);
+	put(V2 "/pod/a/hugetlb.2MB.rsvd.current", "2097152");
+	expect_hugepages(256, "254 MiB of the 256 MiB");
+	put(PAGES "2048kB/resv_hugepages", "1000");
+	expect_hugepages(256, "hugetlb.1GB.max");
+	put("/proc/self/cgroup", "3:hugetlb:/a\n0::/pod/a");
+	expect_hugepages(256, NULL);
+	put(V2 "/hugetlb/a/hugetlb.1GB.limit_in_bytes", "0");
+	expect_hugepages(256, "hugetlb.1GB.limit_in_bytes");
+}
+
+static void a_quota_throttles_unless_it_exceeds_the_spinning_threads(void **state)
+{
+	char why[CN_CGROUP_WHY_MAX];
+
+	(void)state;
+	put("/proc/self/cgroup", "0::/a/b");
+	put(V2 "/a/b/cpu.max", "max 100000");
+	put(V2 "/a/cpu.max", "150000 100000");
+	assert_false(cn_cgroup_throttles(root, 1, why, sizeof why));
+	assert_true(cn_cgroup_throttles(root, 2, why, sizeof why));
+	assert_non_null(strstr(why, "150000 us of CPU time in every 100000 us"));
+	put("/proc/self/cgroup", "2:cpu,cpuacct:/a");
+	put(V2 "/cpu/a/cpu.cfs_quota_us", "500");
+	put(V2 "/cpu/a/cpu.cfs_period_us", "1000");
+	assert_false(cn_cgroup_throttles(root, 0, why, sizeof why));
+	assert_true(cn_cgroup_throttles(root, 1, why, sizeof why));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -125,6 +177,11 @@ int main(void)
 			version_1_has_the_controller_on_a_hybrid_host, make_root, remove_root),
 		cmocka_unit_test_setup_teardown(
 			a_container_sees_its_group_at_the_top, make_root, remove_root),
+		cmocka_unit_test_setup_teardown(
+			hugepages_count_in_the_sizes_that_dpdk_would_take, make_root, remove_root),
+		cmocka_unit_test_setup_teardown(
+			a_quota_throttles_unless_it_exceeds_the_spinning_threads, make_root,
+			remove_root),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

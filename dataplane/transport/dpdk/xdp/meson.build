@@ -5,7 +5,7 @@ has_xdp_program = dep_bpf.found() and clang.found()
 
 # AF_XDP on an interface that the kernel goes on using. The checks need no DPDK: `coronet doctor`
 # runs them too.
-dep_xdp_interface = declare_dependency(dependencies: [dep_socket, dep_dpdk_net],
+dep_xdp_interface = declare_dependency(dependencies: [dep_socket, dep_dpdk_net, dep_card_access],
   link_with: static_library('xdp_interface', 'interface.c', 'paths.c', 'permission.c', 'route.c',
     'rtnetlink.c', c_args: '-DCN_XDP_PROGRAM_IS_BUILT=@0@'.format(has_xdp_program.to_int()),
     include_directories: root_inc))

@@ -23,11 +23,6 @@
 #define XDP_PKT_CONTD (1 << 0)
 #endif
 
-/** The longest buffer that every kernel takes [bytes]. */
-#define BUFFER_LEN 4096u
-/** Longest IP packet that every driver keeps in one buffer, beside its head- and tailroom [bytes].
- */
-#define ONE_BUFFER_MTU 3000u
 /** Longest IP packet in several buffers, of which the kernel allows 17 [bytes]. */
 #define MULTI_BUFFER_MTU 16384u
 /** Most packets that the kernel sends in one call. */
@@ -39,7 +34,7 @@
 
 static int register_umem(struct cn_xsk *s, uint32_t n_buffers)
 {
-	size_t len = (size_t)n_buffers * BUFFER_LEN;
+	size_t len = (size_t)n_buffers * CN_XSK_BUFFER_LEN;
 	void *umem = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	struct xdp_umem_reg reg;
 
@@ -53,7 +48,7 @@ static int register_umem(struct cn_xsk *s, uint32_t n_buffers)
 	memset(&reg, 0, sizeof reg);             /* later kernels read its padding */
 	reg.addr = (uintptr_t)umem;
 	reg.len = len;
-	reg.chunk_size = BUFFER_LEN;
+	reg.chunk_size = CN_XSK_BUFFER_LEN;
 	return setsockopt(s->fd, SOL_XDP, XDP_UMEM_REG, &reg, sizeof reg) == 0 ? 0 : -errno;
 }
 
@@ -123,13 +118,13 @@ static int bind_queue(struct cn_xsk *s)
 		}
 	}
 	at.sxdp_flags = mode;
-	s->max_len = ONE_BUFFER_MTU;
+	s->max_len = CN_XSK_ONE_BUFFER_MTU;
 	return bind(s->fd, (struct sockaddr *)&at, sizeof at) == 0 ? 0 : -errno;
 }
 
 static int set_up(struct cn_xsk *s)
 {
-	uint32_t n_rx = CN_XSK_RX_PACKETS * ((s->conf.mtu + ONE_BUFFER_MTU - 1) / ONE_BUFFER_MTU);
+	uint32_t n_rx = cn_xsk_rx_buffers(s->conf.mtu);
 	uint32_t n_tx = s->conf.sends ? CN_XSK_TX_BUFFERS : 0;
 	int rc = register_umem(s, n_rx + n_tx);
 
@@ -138,11 +133,11 @@ static int set_up(struct cn_xsk *s)
 		return rc;
 	}
 	for (uint32_t i = 0; i < n_rx; i++) {
-		((uint64_t *)s->fill.entries)[i] = (uint64_t)i * BUFFER_LEN;
+		((uint64_t *)s->fill.entries)[i] = (uint64_t)i * CN_XSK_BUFFER_LEN;
 	}
 	__atomic_store_n(s->fill.producer, n_rx, __ATOMIC_RELEASE);
 	for (; s->n_free < n_tx; s->n_free++) {
-		s->free[s->n_free] = (uint64_t)(n_rx + s->n_free) * BUFFER_LEN;
+		s->free[s->n_free] = (uint64_t)(n_rx + s->n_free) * CN_XSK_BUFFER_LEN;
 	}
 	/* The socket works with whatever the kernel grants of these. */
 	(void)cn_socket_send_buffer(s->fd, CN_SOCKET_BUF_DEFAULT, 0);
@@ -275,11 +270,11 @@ bool cn_xsk_put(struct cn_xsk *s, const struct rte_mbuf *m)
 	uint32_t end = *s->tx.producer;
 
 	reclaim(s);
-	if (s->n_free * BUFFER_LEN < m->pkt_len) {
+	if (s->n_free * CN_XSK_BUFFER_LEN < m->pkt_len) {
 		return false;
 	}
-	for (uint32_t at = 0; at < m->pkt_len; at += BUFFER_LEN) {
-		uint32_t len = CN_MIN(m->pkt_len - at, BUFFER_LEN);
+	for (uint32_t at = 0; at < m->pkt_len; at += CN_XSK_BUFFER_LEN) {
+		uint32_t len = CN_MIN(m->pkt_len - at, CN_XSK_BUFFER_LEN);
 		uint64_t addr = s->free[--s->n_free];
 		/* DPDK copies only bytes that lie in several mbufs. */
 		const void *bytes = rte_pktmbuf_read(m, at, len, s->umem + addr);

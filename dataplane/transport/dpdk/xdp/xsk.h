@@ -20,6 +20,16 @@ struct rte_mempool;
 #define CN_XSK_RX_PACKETS 1024u
 /** Buffers of the socket that sends. */
 #define CN_XSK_TX_BUFFERS 512u
+/** The longest buffer that every kernel takes [bytes]. */
+#define CN_XSK_BUFFER_LEN 4096u
+/** Longest IP packet that every driver keeps in one buffer, with head- and tailroom [bytes]. */
+#define CN_XSK_ONE_BUFFER_MTU 3000u
+
+/** @return the receive buffers of one socket, which the kernel pins. @role any */
+static inline uint32_t cn_xsk_rx_buffers(uint32_t mtu)
+{
+	return CN_XSK_RX_PACKETS * ((mtu + CN_XSK_ONE_BUFFER_MTU - 1) / CN_XSK_ONE_BUFFER_MTU);
+}
 
 struct cn_xsk_conf {
 	unsigned if_index;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The control groups of this process and their limits (cgroups(7)), in version 1 or 2, as mounted
- * at /sys/fs/cgroup. A file that is missing or unreadable sets no limit. Shared by the daemon and
+ * The control groups of this process and their limits (cgroups(7)), in version 1 or 2, as systemd
+ * mounts them. A file that is missing or unreadable sets no limit. Shared by the daemon and
  * `coronet doctor`.
  */
 #ifndef CN_CGROUP_H
@@ -40,6 +40,19 @@ bool cn_cgroup_up(struct cn_cgroup *g);
  * @role any
  */
 int64_t cn_cgroup_number(const char *prefix, const char *name, const char *key);
+
+/** Space for the text of cn_cgroup_throttles() [bytes]. */
+#define CN_CGROUP_WHY_MAX 320u
+
+/**
+ * Compares the CPU quota with the threads that never sleep. Once they have used it up, the kernel
+ * stops the whole process for the rest of each period.
+ *
+ * @param why [cap] the limit and the remedy, if so
+ * @return true if this process's group, or one above it, has no CPU time beyond those threads'
+ * @role any
+ */
+bool cn_cgroup_throttles(const char *root, uint32_t n_spinning, char *why, size_t cap);
 
 /** The memory that a process can still take without being killed or throttled. */
 struct cn_memory_room {

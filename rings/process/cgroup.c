@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The control groups of this process; see cgroup.h. */
-#include "controlplane/config/cgroup.h"
+#include "rings/process/cgroup.h"
 
 #include "rings/base/bits.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,6 +60,18 @@ static bool lists(char *controllers, const char *controller)
 	return false;
 }
 
+/** Beside hierarchies of version 1, that of version 2 has a folder of its own. */
+static const char *v2_folder(const char *root)
+{
+	FILE *f = open_file(root, "/sys/fs/cgroup/unified/cgroup.procs");
+
+	if (f == NULL) {
+		return "";
+	}
+	(void)fclose(f); /* only read */
+	return "/unified";
+}
+
 bool cn_cgroup_find(const char *root, const char *controller, struct cn_cgroup *ret)
 {
 	FILE *f = open_file(root, "/proc/self/cgroup");
@@ -80,7 +93,8 @@ bool cn_cgroup_find(const char *root, const char *controller, struct cn_cgroup *
 			continue;
 		}
 		int len = snprintf(ret->dir, sizeof ret->dir, "%s/sys/fs/cgroup%s%s%s/", root,
-			is_v2 ? "" : "/", is_v2 ? "" : controller, path[1] != '\0' ? path : "");
+			is_v2 ? v2_folder(root) : "/", is_v2 ? "" : controller,
+			path[1] != '\0' ? path : "");
 		found = (size_t)len < sizeof ret->dir;
 		ret->top_len = (size_t)len - (path[1] != '\0' ? strlen(path) : 0);
 		ret->is_v2 = is_v2;
@@ -100,6 +114,40 @@ bool cn_cgroup_up(struct cn_cgroup *g)
 		g->dir[--len] = '\0';
 	} while (g->dir[len - 1] != '/');
 	return true;
+}
+
+/** @return the period of a group's CPU quota [us]; in version 2 it follows the quota on its line */
+static int64_t quota_period(const struct cn_cgroup *g, int64_t quota)
+{
+	char key[32];
+
+	(void)snprintf(key, sizeof key, "%" PRId64 " ", quota);
+	return g->is_v2 ? cn_cgroup_number(g->dir, "cpu.max", key)
+			: cn_cgroup_number(g->dir, "cpu.cfs_period_us", "");
+}
+
+bool cn_cgroup_throttles(const char *root, uint32_t n_spinning, char *why, size_t cap)
+{
+	struct cn_cgroup g;
+
+	for (bool more = n_spinning != 0 && cn_cgroup_find(root, "cpu", &g); more;
+		more = cn_cgroup_up(&g)) {
+		const char *file = g.is_v2 ? "cpu.max" : "cpu.cfs_quota_us";
+		int64_t quota = cn_cgroup_number(g.dir, file, "");
+		int64_t period = quota > 0 ? quota_period(&g, quota) : 0;
+
+		if (period > 0 && quota <= period * n_spinning) {
+			(void)snprintf(why, cap,
+				"the control group allows %" PRId64
+				" us of CPU time in every %" PRId64
+				" us, which busy-polling uses up, so the ring pauses in each "
+				"period: "
+				"raise or remove %.120s%s",
+				quota, period, g.dir, file);
+			return true;
+		}
+	}
+	return false;
 }
 
 /** @return what a group holds and the kernel cannot simply drop [bytes] */

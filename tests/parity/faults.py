@@ -175,7 +175,7 @@ def timed_restart(node):
 
 
 def timed_return(node):
-    """The node is dropped in an outage. The time from its end until the node is back is measured."""
+    """The node is dropped in an outage. The time from its end to the return is measured."""
     def fault(hosts):
         outage((node,), LONG)(hosts)
         _time_return(hosts, time.time())

@@ -23,9 +23,9 @@ HARMS = {
 }
 
 # How long a dropped node takes to return, once it can. sbd spares a node that is back before
-# its watchdog fires, although that node is being fenced. So here less is worse. The margin is for the
-# phase of knet's pings.
-AWAY, AWAY_MARGIN = "away [s]", 1
+# its watchdog fires, although that node is being fenced. So here less is worse. Corosync's own
+# times differ by a third, with the phase of knet's pings and of its JOINs.
+AWAY, AWAY_SHARE = "away [s]", 2 / 3
 
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
@@ -103,7 +103,7 @@ def worse(coronet, corosync):
     """The harms of which Coronet has more."""
     more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
-    return more + [AWAY] * (coronet.get(AWAY, 0) < corosync.get(AWAY, 0) - AWAY_MARGIN)
+    return more + [AWAY] * (coronet.get(AWAY, 0) < corosync.get(AWAY, 0) * AWAY_SHARE)
 
 
 def describe(figures):

@@ -47,11 +47,11 @@ void cn_xstats_output_text(const struct cn_pages *pages, uint32_t port, FILE *ou
 {
 	for (uint32_t device = 0; device < CN_XSTATS_DEVICES; device++) {
 		const struct cn_xstats_table *t = read_table(pages, port, device);
-		char prefix[sizeof "member4294967295.xstats"] = "xstats";
+		char prefix[sizeof "member.4294967295.xstats"] = "xstats";
 		char name[sizeof prefix + CN_XSTATS_NAME];
 
 		if (device != 0) {
-			(void)snprintf(prefix, sizeof prefix, "member%u.xstats", device - 1);
+			(void)snprintf(prefix, sizeof prefix, "member.%u.xstats", device - 1);
 		}
 		for (uint32_t i = 0; t != NULL && i < t->n; i++) {
 			if (t->stat[i].value != 0) {

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/** Prints those of a port that are not zero, as xstats.NAME and memberN.xstats.NAME. @role any */
+/** Prints those of a port that are not zero, as xstats.NAME and member.N.xstats.NAME. @role any */
 void cn_xstats_output_text(const struct cn_pages *pages, uint32_t port, FILE *out);
 
 /** @return a new array with an object for each device of a port. @role any */

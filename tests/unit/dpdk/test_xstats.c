@@ -115,6 +115,28 @@ static void ask__counters_change_between_calls__keeps_the_last_answer(void **sta
 	assert_int_equal(table.n, 5);
 }
 
+static void ask__bond__has_each_member_that_is_not_being_reset(void **state)
+{
+	struct cn_dpdk_port *p = &transport.port[0];
+
+	(void)state;
+	p->is_bond = true;
+	p->n_cards = 2;
+	p->card[0] = (struct cn_card){.id = 1, .name = "0000:3b:00.0"};
+	p->card[1] = (struct cn_card){.id = 2, .name = "0000:5e:00.0"};
+	p->card[0].reset.phase = CN_RESET_PAUSED;
+	ask(3, 3, 2);
+	assert_string_equal(table.device, "0000:5e:00.0");
+	assert_int_equal(table.stat[1].value, 2001);
+	ask(3, 3, 1);
+	assert_string_equal(table.device, "");
+	p->card[0].reset.phase = CN_RESET_NONE;
+	ask(3, 3, 1);
+	assert_int_equal(table.stat[1].value, 1001);
+	ask(3, 3, 3);
+	assert_string_equal(table.device, "");
+}
+
 static void read__during_a_write__fails(void **state)
 {
 	(void)state;
@@ -129,6 +151,7 @@ int main(void)
 		cmocka_unit_test_setup(ask__too_many__counts_the_omitted, set_up),
 		cmocka_unit_test_setup(
 			ask__counters_change_between_calls__keeps_the_last_answer, set_up),
+		cmocka_unit_test_setup(ask__bond__has_each_member_that_is_not_being_reset, set_up),
 		cmocka_unit_test_setup(read__during_a_write__fails, set_up),
 	};
 

@@ -16,6 +16,7 @@ dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
   'diagnose/diagnose_file.c', 'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
+  'diagnose/diagnose_watchers.c',
   'diagnose/diagnose_replicas.c', 'groups/activity.c', 'groups/replica_output.c',
   'groups/stop_check.c', 'groups/logic_output.c',
   'diagnose/findings.c', 'status/fold.c', 'status/gcm_output.c', 'status/json.c',

@@ -1,6 +1,7 @@
 # The daemon looks for its watcher in its own directory, here and once installed.
 coronet_watch_exe = executable('coronet-watch', 'watch_main.c',
   include_directories: root_inc,
+  dependencies: dependency('threads'),
   install: true,
   install_dir: get_option('sbindir'))
 

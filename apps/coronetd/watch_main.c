@@ -3,6 +3,9 @@
  * coronet-watch: waits for the end of the daemon that started it, tells the daemon's peers, and
  * exits. The peers form a ring without the node at once, so the report has to be certain: the
  * kernel hands over the page's mutex only after it has killed every thread of the daemon.
+ *
+ * Until then a second thread sends the probes that the daemon asks for, in the same way. The first
+ * thread does nothing but wait, so that no probe delays the report.
  */
 #include "controlplane/host/watcher/watcher_proto.h"
 
@@ -33,16 +36,18 @@ static void close_inherited(void)
 	}
 }
 
-/** @return NULL: standard input is no page of this build */
-static struct cn_watcher_page *map_page(void)
+/** @return NULL: standard input is no page of a release that we know */
+static struct cn_watcher_page *map_page(bool *ret_has_probes)
 {
 	struct cn_watcher_page *page;
 	struct stat st;
 
-	if (fstat(STDIN_FILENO, &st) != 0 || st.st_size != sizeof *page) {
+	if (fstat(STDIN_FILENO, &st) != 0 ||
+		(st.st_size != sizeof *page && st.st_size != CN_WATCHER_PAGE_MIN)) {
 		return NULL;
 	}
-	page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE, MAP_SHARED, STDIN_FILENO, 0);
+	*ret_has_probes = st.st_size == sizeof *page;
+	page = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, STDIN_FILENO, 0);
 	return page != MAP_FAILED ? page : NULL;
 }
 
@@ -96,8 +101,9 @@ static union cn_conf_sockaddr in_zone(union cn_conf_sockaddr a, unsigned zone)
 }
 
 /**
- * Sends the notice on one link. Errors are ignored: a peer that gets nothing goes by silence.
- * The socket is new, because packets for hosts that are off stay charged to the one before.
+ * Sends the notice or the probe on one link. Errors are ignored: a peer that gets nothing goes by
+ * silence. The socket is new, because packets for hosts that are off stay charged to the one
+ * before.
  */
 static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 {
@@ -110,8 +116,10 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 			: socket(local->sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	unsigned zone = m->zone[link][0] != '\0' ? if_nametoindex(m->zone[link]) : 0;
 	union cn_conf_sockaddr here = in_zone(*local, zone);
-	const uint8_t *notice = link == CN_WATCHER_WATCH_LINK ? m->watch_notice : m->notice;
-	uint32_t notice_len = link == CN_WATCHER_WATCH_LINK ? m->watch_notice_len : m->notice_len;
+	const uint8_t *notice =
+		link == CN_WATCHER_WATCH_LINK ? m->datagrams.watch : m->datagrams.ring;
+	uint32_t notice_len =
+		link == CN_WATCHER_WATCH_LINK ? m->datagrams.watch_len : m->datagrams.ring_len;
 	int tos = m->dscp << 2;
 
 	if (fd < 0) {
@@ -131,9 +139,27 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 	(void)close(fd);
 }
 
+static void *send_probes(void *arg)
+{
+	struct cn_watcher_probes *probes = arg;
+
+	for (;;) {
+		if (sem_wait(&probes->due) == 0) {
+			for (uint32_t link = 0; link < CN_WATCHER_LINKS; link++) {
+				set_scopes(&probes->msg, link);
+				send_notices(&probes->msg, link);
+			}
+			(void)sem_post(&probes->done);
+		}
+	}
+	return NULL;
+}
+
 int main(void)
 {
-	struct cn_watcher_page *page = map_page();
+	bool has_probes = false;
+	struct cn_watcher_page *page = map_page(&has_probes);
+	pthread_t prober;
 	struct cn_watcher_msg *m;
 	int err;
 
@@ -147,6 +173,9 @@ int main(void)
 	/* A daemon is often killed because memory is short. Without the right, we are only slower.
 	 */
 	(void)mlockall(MCL_CURRENT | MCL_ONFAULT);
+	if (has_probes) { /* without the thread the peers warn, but the report still works */
+		(void)pthread_create(&prober, NULL, send_probes, &page->probes);
+	}
 	err = pthread_mutex_lock(&page->running);
 	if (err != 0 && err != EOWNERDEAD) {
 		return CN_WATCHER_CANNOT_WAIT;

@@ -45,7 +45,11 @@ local f = reader.fields("coronet.detector", "Failure detector", {
         {0x20, "has_patience", "Its patience follows"},
         {0xc0, "rival", "Hears a second quorum"}}},
     patience = {"uint32", "Patience with a silent member [ms]"},
-    grants_patience = {"uint8", "Its leases last as long as that"},
+    grants_patience = {"uint8", "Last flags", bits = {
+        {0x1, "leases", "Its leases last as long as its patience"},
+        {0x2, "wants_probes", "Asks for the probes of watchers"},
+        {0x4, "sends_probes", "Has a watcher"},
+        {0x8, "uses_links", "Its watcher sends to the ring's addresses"}}},
     quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
@@ -183,9 +187,13 @@ local function heartbeat(r, tree, packet, header)
 end
 
 local function ended(r, tree, packet, header)
-    r:add(tree, f.incarnation)
-    packet:summarise(tree, "Daemon ended node=%d %s", header.node,
-        r:add(tree, f.clean) ~= 0 and "cleanly" or "by a crash or kill")
+    local is_probe = tostring((r:add(tree, f.incarnation))) == "0"
+    local how = r:add(tree, f.clean) ~= 0 and "cleanly" or "by a crash or kill"
+    if is_probe then
+        packet:summarise(tree, "Watcher's probe node=%d", header.node)
+    else
+        packet:summarise(tree, "Daemon ended node=%d %s", header.node, how)
+    end
 end
 
 local function probe(r, tree, packet, header)

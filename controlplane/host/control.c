@@ -13,7 +13,6 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/replica_collect.h"
 #include "dataplane/core/idle.h"
-#include "dataplane/transport/socket.h"
 #include "rings/arena/resident.h"
 #include "rings/base/clock.h"
 
@@ -138,6 +137,7 @@ static void publish_status(struct cn_control *c)
 	}
 	cn_control_rekey_status(c);
 	cn_local_links_look(&c->local_links, c->report.conf, &c->collected);
+	cn_watch_probes_look(&c->watch_probes, c->report.snapshot, c->conf.conf, &c->collected);
 	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(
 		counters, 0, (const uint64_t *)&memb, (uint32_t)(sizeof memb / sizeof(uint64_t)));
@@ -157,6 +157,8 @@ static void publish_status(struct cn_control *c)
 		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 		cn_control_files_poll(c);
 		cn_notice_socket_poll(&c->notices, c->conf.conf);
+		cn_watch_probes_send(
+			&c->watch_probes, c->report.snapshot, &c->collected, &c->watcher);
 		c->keys_at = c->now + STATUS_INTERVAL;
 	}
 	cn_control_patience(c);
@@ -434,25 +436,12 @@ bool cn_control_is_patient(const struct cn_control *c)
 	return d->patience_ms > d->short_patience_ms;
 }
 
-/** The watcher sends UDP through the kernel, which has a DPDK port's address only with AF_XDP. */
-static bool kernel_reaches_peers(const struct cn_planes *p)
-{
-	struct cn_socket_interface interface = {0};
-
-	if (strcmp(p->transport_ops->name, "dpdk") == 0) {
-		/* Without a prefix length the port waits for the kernel to get the address. */
-		return p->uplink.dpdk.port[0].prefix_len == 0 ||
-		       cn_socket_find(&p->uplink.tc.local, "", &interface) == 0;
-	}
-	return strcmp(p->transport_ops->name, "rdma") != 0;
-}
-
 static void start_watcher(struct cn_control *c)
 {
 	const struct cn_control_guest *guest = c->conf.guest;
 	const struct cn_watcher_conf how = {.program = guest != NULL ? guest->watcher : NULL,
 		.incarnation = c->planes.detector.incarnation,
-		.uses_links = kernel_reaches_peers(&c->planes),
+		.uses_links = (c->planes.detector.watch & CN_WATCH_USES_LINKS) != 0,
 		.keys = &c->rekey,
 		.epfd = c->epfd,
 		.tag = CN_CONTROL_WATCHER};

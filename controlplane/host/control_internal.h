@@ -23,6 +23,7 @@
 #include "controlplane/host/ring_id_store.h"
 #include "controlplane/host/setup/dataplane_setup.h"
 #include "controlplane/host/watcher/notice_socket.h"
+#include "controlplane/host/watcher/watch_probes.h"
 #include "controlplane/host/watcher/watcher.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
@@ -97,6 +98,7 @@ struct cn_control {
 	struct cn_manage manage;
 	struct cn_watcher watcher;
 	struct cn_notice_socket notices;
+	struct cn_watch_probes watch_probes;
 	struct cn_rekey rekey;
 	struct cn_conf_key
 		*key_from_pipe; /**< for reloads; NULL unless the start has read a pipe */

@@ -209,6 +209,8 @@ struct cn_status {
 
 	struct cn_status_file file;
 	uint32_t hot_ring; /**< every member polls */
+
+	struct cn_status_ids unwatched; /**< members whose watcher's probes do not arrive */
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

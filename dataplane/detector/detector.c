@@ -124,6 +124,14 @@ struct cn_detector *cn_detector_init(
 	return d;
 }
 
+/** A patient ring gains no time by a notice, so it asks for no probes of their path. */
+static void set_silence(struct cn_detector *d, cn_ns silence)
+{
+	d->silence_ns = silence;
+	d->node[d->me].head.watch =
+		d->conf.watch | (cn_detector_ring_is_patient(d) ? 0 : CN_WATCH_WANTS_PROBES);
+}
+
 void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *conf)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
@@ -146,7 +154,7 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	head->votes = d->rule.needed != 0 ? d->rule.own_votes : conf->votes;
 	head->patience_ms = (uint32_t)(conf->patience_ns / CN_MS(1));
 	head->grants_patience = conf->patience_ns != 0;
-	d->silence_ns = cn_timeouts_silence(d);
+	set_silence(d, cn_timeouts_silence(d));
 	d->lease_ns = d->lease_ns != 0 ? d->lease_ns : d->silence_ns;
 	head->config_version = conf->config_version;
 	memcpy(head->digest, conf->digest, sizeof head->digest);
@@ -303,7 +311,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	cn_ns silence = cn_timeouts_silence(d);
 
 	d->proposal_untaken |= silence != d->silence_ns;
-	d->silence_ns = silence;
+	set_silence(d, silence);
 	d->refresh_at = CN_NEVER;
 	cn_listen_refresh(d, now);
 	cn_lease_expire(d, now);

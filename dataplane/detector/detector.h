@@ -47,6 +47,7 @@ struct cn_detector_conf {
 	cn_ns link_delay_ns;     /**< Corosync's links take so long to come up */
 	bool multicast;    /**< the ring needs multicast, so a node must be heard that way too */
 	bool counts_votes; /**< a ring keeps outsiders away only while it has quorum */
+	uint8_t watch;     /**< enum cn_watch_flag, of this node's watcher */
 	uint32_t votes;    /**< of this node; 1 if nobody counts them */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];

@@ -60,13 +60,14 @@ struct cn_detector_node {
 	cn_ns restarted_at;    /**< when a new daemon was first heard that does not count yet */
 	cn_ns rival_since;     /**< from when it has claimed quorum for another ring */
 	enum cn_rival rival;
-	enum cn_node_end end; /**< of its daemon, since our last ring with it */
-	bool member;          /**< of our last ring */
-	bool agreed;          /**< in the last agreed choice, and not left out since */
-	bool chosen;          /**< in our proposal */
-	bool tried;           /**< membership tries to form a ring with it */
-	bool has_crashed;     /**< by a notice, which only explains its silence; see ending.h */
-	bool awaits_answer;   /**< it may have missed our last heartbeat */
+	enum cn_node_end end;    /**< of its daemon, since our last ring with it */
+	bool member;             /**< of our last ring */
+	bool agreed;             /**< in the last agreed choice, and not left out since */
+	bool chosen;             /**< in our proposal */
+	bool tried;              /**< membership tries to form a ring with it */
+	bool has_crashed;        /**< by a notice, which only explains its silence; see ending.h */
+	bool awaits_answer;      /**< it may have missed our last heartbeat */
+	uint16_t n_watch_probes; /**< from its watcher; only reported, and wraps */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;
 	struct cn_lease lease;

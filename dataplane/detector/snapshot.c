@@ -41,6 +41,7 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 								    d->conf.short_patience_ns) /
 								    2),
 		.rival = cn_rival_is_second_quorum(d, idx),
+		.n_watch_probes = node->n_watch_probes,
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 

@@ -32,11 +32,12 @@ struct cn_snapshot_node {
 	uint32_t id;
 	enum cn_node_state state;
 	enum cn_node_end end;
-	bool fresh;       /**< it was heard so lately that it is not about to fall silent */
-	bool rival;       /**< it has been claiming quorum for another ring than ours */
-	cn_ns lost_at;    /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */
-	cn_ns held_until; /**< our ring does not accept it before */
-	cn_ns rtt_ns;     /**< from this node, without the cap of a path's; 0: not measured */
+	bool fresh;              /**< it was heard so lately that it is not about to fall silent */
+	bool rival;              /**< it has been claiming quorum for another ring than ours */
+	uint16_t n_watch_probes; /**< that have come from its watcher; wraps */
+	cn_ns lost_at;           /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */
+	cn_ns held_until;        /**< our ring does not accept it before */
+	cn_ns rtt_ns; /**< from this node, without the cap of a path's; 0: not measured */
 	struct cn_heartbeat_head head; /**< of its last heartbeat, however old; nodeid 0: none */
 };
 

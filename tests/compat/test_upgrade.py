@@ -22,10 +22,13 @@ import shared_keys
 import surface
 
 import disks
+import failover_run
 import hot_ring
+import isolate
 import many_nodes
 import netns
 import vsrun
+import watch_probes
 from checks import expect
 
 # Messages that each client must get from each node in every mix of versions.
@@ -261,6 +264,27 @@ def failed_disk(args):
     return disks.private_numbers_beside(args, args.old.kind())
 
 
+def probes(args):
+    """Node 1 runs the release, which gets no probes and is not expected to send any. Its watcher
+    is today's, as when an embedded node starts with the old library."""
+    new = netns.Coronet.of_build(args.build)
+    old = args.old.kind()
+    home = os.path.join(isolate.directory(), "old-daemon")
+    os.makedirs(home, exist_ok=True)
+    old.daemon = shutil.copy(old.daemon, home)
+    shutil.copy(f"{args.build}/apps/coronetd/coronet-watch", home)
+    with failover_run.Run(args, failover_run.LONG, kind={1: old, 2: new, 3: new},
+                          transport=netns.Knet(crypto="openssl")) as run:
+        for node in (1, 2):
+            run.filter(node, f"{watch_probes.FROM_WATCHER} counter")
+        run.begin(run.nodes)
+        watch_probes.never_warned(run, run.nodes)
+        counts = [watch_probes.counted(run, node) for node in (1, 2)]
+        expect(counts[0] == 0 and counts[1] != 0, f"nodes 1 and 2 got {counts} probes")
+        run.kill(1)
+        run.reach([2, 3])
+
+
 def unstored_ring(args):
     return disks.keys_beside(args, args.old.kind())
 
@@ -277,6 +301,7 @@ def main():
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         (f"{release.NEWEST}: a hot ring",
          lambda a: hot_ring.stranger(a, release.beside(a, release.NEWEST).old.kind())),
+        ("0.6.0: probes", lambda a: probes(release.beside(a, "0.6.0"))),
         (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
         *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),

@@ -73,9 +73,9 @@ class Run(vsrun.Run):
                 tail = "\n".join(self.cluster.log_text(i).splitlines()[-15:])
                 raise vsrun.Failed(f"node {i} had the rings {self.rings(i)}:\n{tail}")
 
-    def filter(self, nodeid, *rules):
+    def filter(self, nodeid, *rules, interface="eth0"):
         """Replaces the test's own rules for what comes in at a node."""
-        lines = "".join(f"iifname eth0 {rule}\n" for rule in rules)
+        lines = "".join(f"iifname {interface} {rule}\n" for rule in rules)
         text = ("table inet test\ndelete table inet test\ntable inet test {\nchain input {\n"
                 f"type filter hook input priority 0;\n{lines}}}\n}}\n")
         subprocess.run(self.cluster.nodes[nodeid].enter_argv(["nft", "-f", "-"]), input=text,

@@ -66,7 +66,7 @@ LAYERS = {
                                 "dataplane", "ipc-shm/proto", "ipc-shm/server", "rings"],
     "controlplane/host/watcher": ["dataplane/core", "dataplane/transport/crypto",
                                   "controlplane/config", "controlplane/host/rekey",
-                                  "controlplane/log", "dataplane/detector",
+                                  "controlplane/log", "controlplane/status", "dataplane/detector",
                                   "dataplane/transport/knet"],
     "controlplane/host": ["controlplane/host",
                           "controlplane/cmap", "controlplane/config", "controlplane/engines",

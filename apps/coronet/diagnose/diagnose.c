@@ -12,6 +12,7 @@
 #include "apps/coronet/diagnose/diagnose_peers.h"
 #include "apps/coronet/diagnose/diagnose_replicas.h"
 #include "apps/coronet/diagnose/diagnose_votes.h"
+#include "apps/coronet/diagnose/diagnose_watchers.h"
 #include "apps/coronet/status/gcm_output.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
@@ -283,6 +284,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	cn_diagnose_file,
 	cn_diagnose_paths,
 	check_one_way,
+	cn_diagnose_watchers,
 	cn_diagnose_peers_unsteady,
 	check_stalls,
 	check_sync,

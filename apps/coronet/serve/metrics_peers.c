@@ -172,6 +172,10 @@ void cn_metrics_peers_print(const struct cn_reader *r, enum cn_detail detail, FI
 		}
 	}
 	print_paths(s, out);
+	cn_exposition_single(out, "unwatched_peers",
+		"Members whose crash would not be reported here, since their watchers' probes do "
+		"not arrive.",
+		s->unwatched.n);
 	cn_exposition_single(out, "folded_peers",
 		"Sound members that have no series of their own here.", s->n_nodes - n_shown);
 	for (const struct family *f = families; f < families + CN_ARRAY_LEN(families); f++) {

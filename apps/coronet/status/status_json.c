@@ -74,6 +74,7 @@ static void add_ring(json_t *doc, const struct cn_status *s)
 			doc, "no_safe_delivery", "not every member can, so SAFE is agreed");
 	}
 	set_flag(doc, "hot_ring", s->hot_ring != 0);
+	set_ids(doc, "unwatched", &s->unwatched);
 	set_optional(doc, "slow_node", s->slow_node != 0, s->slow_node);
 }
 

@@ -51,6 +51,10 @@ static void print_ring(const struct cn_status *s, enum cn_detail detail, FILE *o
 	if (s->hot_ring) {
 		(void)fputs("hot ring: yes, every member polls\n", out);
 	}
+	if (s->unwatched.n != 0) {
+		(void)fprintf(out, "crash reports: would not arrive from %s\n",
+			cn_status_text_nodes(&s->unwatched).text);
+	}
 }
 
 static void print_missing(const struct cn_status *s, enum cn_detail detail, FILE *out)

@@ -20,6 +20,7 @@
 #include "dataplane/core/senders.h"
 #include "dataplane/sync/sync.h"
 #include "dataplane/transport/crypto/crypto.h"
+#include "dataplane/transport/socket.h"
 #include "dataplane/transport/xstats_page.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
@@ -478,6 +479,19 @@ static int open_engines(
 	return cn_loader_open(&lc, conf->loader_ops, conf->loader_env, &p->loader, errbuf, errlen);
 }
 
+/** The watcher sends UDP through the kernel, which has a DPDK port's address only with AF_XDP. */
+static bool kernel_reaches_peers(const struct cn_planes *p)
+{
+	struct cn_socket_interface interface = {0};
+
+	if (strcmp(p->transport_ops->name, "dpdk") == 0) {
+		/* Without a prefix length the port waits for the kernel to get the address. */
+		return p->uplink.dpdk.port[0].prefix_len == 0 ||
+		       cn_socket_find(&p->uplink.tc.local, "", &interface) == 0;
+	}
+	return strcmp(p->transport_ops->name, "rdma") != 0;
+}
+
 enum cn_exit_status cn_planes_open(
 	const struct cn_planes_conf *conf, struct cn_planes *ret, char *errbuf, size_t errlen)
 {
@@ -503,6 +517,10 @@ enum cn_exit_status cn_planes_open(
 	fill_totem(p);
 	cn_detector_setup_start(
 		p->conf, conf->keys, p->caps.multicast && !p->caps.falls_back, &p->detector);
+	if (p->detector.incarnation != 0 && conf->watched) {
+		p->detector.watch =
+			CN_WATCH_SENDS_PROBES | (kernel_reaches_peers(p) ? CN_WATCH_USES_LINKS : 0);
+	}
 	if (open_engines(p, conf, errbuf, errlen) != 0) {
 		return CN_EXIT_SERVICE;
 	}

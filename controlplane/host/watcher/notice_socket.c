@@ -105,11 +105,13 @@ static const char *judge(const struct cn_rekey *keys, const struct cn_conf *conf
 	return cn_conf_addr_equal(&expected, from) ? NULL : "that is not its node's watch address";
 }
 
+/* A probe from an unexpected address is not logged, since the nodes reload one after the other. If
+ * it lasts, the probes are missed, and that is logged. */
 static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 	const struct cn_crypto_buf *datagram, const union cn_conf_sockaddr *from, cn_ns now)
 {
 	char text[INET6_ADDRSTRLEN];
-	struct cn_ended m;
+	struct cn_ended m = {.incarnation = ~(uint64_t)CN_ENDED_PROBE};
 	const char *why = judge(s->conf.keys, conf, datagram, from, &m);
 
 	if (why == NULL) {
@@ -117,7 +119,8 @@ static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 		(void)!cn_channel_command(s->conf.channel,
 			&(struct cn_channel_item){.kind = CN_CMD_ENDED,
 				.ended = {.nodeid = m.nodeid, .incarnation = m.incarnation}});
-	} else if (cn_ratelimit_admit(&s->refusals, now, LOG_INTERVAL, 1)) {
+	} else if (m.incarnation != CN_ENDED_PROBE &&
+		   cn_ratelimit_admit(&s->refusals, now, LOG_INTERVAL, 1)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"A datagram from %s to the watch address is ignored: %s. If a node has "
 			"sent it, compare the keys and nodelists.",

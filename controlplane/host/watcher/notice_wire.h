@@ -5,7 +5,8 @@
  *   "CNENDED1" (8) | node id (4) | incarnation (8)     big-endian, and sealed as in crypto.h
  *
  * It needs no protection against replays: it is sent only once its incarnation has ended, and
- * ends no other. No other packet that a key seals has this length and these first bytes.
+ * ends no other. A probe has the incarnation CN_ENDED_PROBE. No other packet that a key seals has
+ * this length and these first bytes.
  */
 #ifndef CN_NOTICE_WIRE_H
 #define CN_NOTICE_WIRE_H

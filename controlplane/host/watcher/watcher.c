@@ -7,9 +7,9 @@
 #include "controlplane/host/watcher/watcher.h"
 
 #include "controlplane/config/apply/conf_watch.h"
-#include "controlplane/host/watcher/watcher_proto.h"
 #include "controlplane/log/log.h"
 #include "rings/base/descriptor.h"
+#include "rings/base/ids.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -91,27 +91,29 @@ static int spawn(const char *path, int input, int output, pid_t *ret)
 	return -err;
 }
 
-static void fill_notice(
-	const struct cn_watcher *w, const struct cn_conf *conf, struct cn_watcher_msg *m)
+static void seal(const struct cn_rekey *keys, const struct cn_conf *conf, uint64_t incarnation,
+	struct cn_watcher_datagrams *ret)
 {
 	struct cn_ended ended = {
-		.nodeid = conf->nodes[conf->local].nodeid, .incarnation = w->conf.incarnation};
+		.nodeid = conf->nodes[conf->local].nodeid, .incarnation = incarnation};
 	struct cn_knet_notice_sender from = {.node = (uint16_t)ended.nodeid,
-		.key = w->conf.keys->sealer,
-		.epoch = w->conf.keys->epoch};
+		.key = keys->sealer,
+		.epoch = keys->epoch,
+		.is_probe = incarnation == CN_ENDED_PROBE};
 	uint8_t message[CN_ENDED_LEN];
 
-	m->watch_notice_len = cn_notice_wire_seal(from.key, &ended, m->watch_notice);
+	ret->watch_len = cn_notice_wire_seal(from.key, &ended, ret->watch);
 	cn_ended_encode(&ended, message);
 	if (cn_conf_is_knet(conf)) {
-		m->notice_len = cn_knet_notice_seal(&from, message, sizeof message, m->notice);
+		ret->ring_len = cn_knet_notice_seal(&from, message, sizeof message, ret->ring);
 	} else {
-		memcpy(m->notice, message, sizeof message);
-		m->notice_len = sizeof message;
+		memcpy(ret->ring, message, sizeof message);
+		ret->ring_len = sizeof message;
 	}
 }
 
-static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watcher_msg *m)
+static void fill_link(
+	struct cn_watcher *w, const struct cn_conf *conf, uint32_t link, struct cn_watcher_msg *m)
 {
 	(void)snprintf(m->zone[link], sizeof m->zone[link], "%s", cn_conf_zone(conf, link));
 	m->local[link] = conf->link[link].bind;
@@ -120,13 +122,15 @@ static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watch
 		const union cn_conf_sockaddr *peer = &conf->nodes[i].ring[link].sa;
 
 		if (i != conf->local && peer->sa.sa_family != AF_UNSPEC) {
+			w->node_of[m->n_peers] = conf->nodes[i].nodeid;
 			m->peers[m->n_peers++] =
 				(struct cn_watcher_peer){.link = link, .addr = *peer};
 		}
 	}
 }
 
-static void fill_watch_link(const struct cn_conf *conf, struct cn_watcher_msg *m)
+static void fill_watch_link(
+	struct cn_watcher *w, const struct cn_conf *conf, struct cn_watcher_msg *m)
 {
 	union cn_conf_sockaddr *local = &m->local[CN_WATCHER_WATCH_LINK];
 
@@ -139,6 +143,7 @@ static void fill_watch_link(const struct cn_conf *conf, struct cn_watcher_msg *m
 		const union cn_conf_sockaddr peer = cn_conf_watch_addr(conf, &conf->nodes[i]);
 
 		if (i != conf->local && peer.sa.sa_family == local->sa.sa_family) {
+			w->node_of[m->n_peers] = conf->nodes[i].nodeid;
 			m->peers[m->n_peers++] = (struct cn_watcher_peer){
 				.link = CN_WATCHER_WATCH_LINK, .addr = peer};
 		}
@@ -155,15 +160,38 @@ void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 	m = &w->page->msg[!w->page->current];
 	memset(m, 0, offsetof(struct cn_watcher_msg, peers));
 	m->dscp = conf->totem.ip_dscp;
-	fill_notice(w, conf, m);
-	fill_watch_link(conf, m);
+	seal(w->conf.keys, conf, w->conf.incarnation, &m->datagrams);
+	seal(w->conf.keys, conf, CN_ENDED_PROBE, &w->probe);
+	fill_watch_link(w, conf, m);
 	for (uint32_t link = 0; link < CN_CONF_LINKS && w->conf.uses_links; link++) {
 		if (link == 0 || conf->link[link].has_addresses) {
-			fill_link(conf, link, m);
+			fill_link(w, conf, link, m);
 		}
 	}
 	/* Pairs with the watcher's lock of the mutex. */
 	__atomic_store_n(&w->page->current, !w->page->current, __ATOMIC_RELEASE);
+}
+
+/* The addresses are the notice's own, so a probe fails if those are outdated. */
+void cn_watcher_probe(struct cn_watcher *w, const uint32_t *nodes, uint32_t n)
+{
+	const struct cn_watcher_msg *notice;
+	struct cn_watcher_msg *m;
+
+	if (w->page == NULL || n == 0 || sem_trywait(&w->page->probes.done) != 0) {
+		return;
+	}
+	notice = &w->page->msg[w->page->current];
+	m = &w->page->probes.msg;
+	memcpy(m, notice, offsetof(struct cn_watcher_msg, peers));
+	m->datagrams = w->probe;
+	m->n_peers = 0;
+	for (uint32_t i = 0; i < notice->n_peers; i++) {
+		if (cn_ids_has(nodes, n, w->node_of[i])) {
+			m->peers[m->n_peers++] = notice->peers[i];
+		}
+	}
+	(void)sem_post(&w->page->probes.due);
 }
 
 /** Maps the page, and locks its mutex. @return 0; -errno */
@@ -181,6 +209,9 @@ static int map_page(struct cn_watcher *w, int fd)
 		return -errno;
 	}
 	w->page = page;
+	if (sem_init(&page->probes.due, 1, 0) != 0 || sem_init(&page->probes.done, 1, 1) != 0) {
+		return -errno;
+	}
 	(void)pthread_mutexattr_init(&attr);
 	(void)pthread_mutexattr_setpshared(&attr, PTHREAD_PROCESS_SHARED);
 	(void)pthread_mutexattr_setrobust(&attr, PTHREAD_MUTEX_ROBUST);

@@ -9,10 +9,9 @@
 
 #include "controlplane/config/conf.h"
 #include "controlplane/host/rekey/rekey.h"
+#include "controlplane/host/watcher/watcher_proto.h"
 
 #include <sys/types.h>
-
-struct cn_watcher_page; /* watcher_proto.h */
 
 /** Pointers outlive the watcher. */
 struct cn_watcher_conf {
@@ -30,6 +29,8 @@ struct cn_watcher {
 	int fd; /**< a pipe that hangs up when it ends */
 	struct cn_watcher_page *page;
 	struct cn_watcher_conf conf;
+	struct cn_watcher_datagrams probe;                 /**< sealed together with the notice */
+	uint32_t node_of[CN_NODES_MAX * CN_WATCHER_LINKS]; /**< each of the notice's `peers` */
 };
 
 /**
@@ -43,6 +44,15 @@ void cn_watcher_start(
 
 /** Passes new nodes or a new key's notice on, if there is a watcher. Never waits. @role control */
 void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf);
+
+/**
+ * Has the process send a probe to these nodes, wherever it would send them the notice. Does nothing
+ * without a watcher, or while that has not sent the last probes. Never waits.
+ *
+ * @param nodes [n] ids
+ * @role control
+ */
+void cn_watcher_probe(struct cn_watcher *w, const uint32_t *nodes, uint32_t n);
 
 /** The process has ended before the daemon: reaps it and logs why. @role control */
 void cn_watcher_lost(struct cn_watcher *w);

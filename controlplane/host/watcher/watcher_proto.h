@@ -13,6 +13,7 @@
 
 #include <net/if.h>
 #include <pthread.h>
+#include <semaphore.h>
 
 /** The program's name. It lies in the daemon's directory. */
 #define CN_WATCHER_NAME "coronet-watch"
@@ -21,13 +22,18 @@
 #define CN_WATCHER_WATCH_LINK CN_CONF_LINKS
 #define CN_WATCHER_LINKS      (CN_CONF_LINKS + 1)
 
+/** A notice or a probe, sealed for each kind of link. */
+struct cn_watcher_datagrams {
+	uint32_t ring_len;
+	uint8_t ring[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD];
+	uint32_t watch_len;
+	uint8_t watch[CN_NOTICE_WIRE_MAX];
+};
+
 /** What to send, and where. */
 struct cn_watcher_msg {
 	uint8_t dscp;
-	uint32_t notice_len;
-	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< for the ring's links */
-	uint32_t watch_notice_len;
-	uint8_t watch_notice[CN_NOTICE_WIRE_MAX];
+	struct cn_watcher_datagrams datagrams;
 	/** The node's address on each link, with port 0; AF_UNSPEC: the link is not used. */
 	union cn_conf_sockaddr local[CN_WATCHER_LINKS];
 	/** The interface that a link-local one names; its index may change. Empty: none. */
@@ -48,7 +54,16 @@ struct cn_watcher_page {
 	pthread_mutex_t running;
 	uint32_t current; /**< of `msg`; the daemon may die while it writes the other */
 	struct cn_watcher_msg msg[2];
+
+	struct cn_watcher_probes {
+		sem_t due;  /**< the daemon has filled `msg` */
+		sem_t done; /**< the watcher has sent it, so the daemon may fill it again */
+		struct cn_watcher_msg msg;
+	} probes;
 };
+
+/** The page of an embedded node of release 0.6.0 ends before the probes [bytes]. */
+#define CN_WATCHER_PAGE_MIN offsetof(struct cn_watcher_page, probes)
 
 /** Exit status of the watcher. */
 enum cn_watcher_exit {

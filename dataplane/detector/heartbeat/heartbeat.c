@@ -18,7 +18,7 @@
 #define TRAILER_RING_CLAIMS    0x10u
 #define TRAILER_PATIENCE       0x20u /**< `patience_ms` follows */
 #define TRAILER_RIVAL_SHIFT    6u
-/** In a byte behind `patience_ms`, at which release 0.5.0 ends. */
+/** In a byte behind `patience_ms`, at which release 0.5.0 ends. The rest is `watch`. */
 #define TRAILER_GRANTS_PATIENCE 0x1u
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
@@ -138,8 +138,9 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 	}
 	m->head.list_hash = has_list_hash(&m->head) ? cn_rd_u32(r) : 0;
 	m->head.patience_ms = (flags & TRAILER_PATIENCE) != 0 ? (uint32_t)read_leb128(r) : 0;
-	m->head.grants_patience = m->head.patience_ms != 0 && cn_rd_left(r) != 0 &&
-				  (cn_rd_u8(r) & TRAILER_GRANTS_PATIENCE) != 0;
+	flags = m->head.patience_ms != 0 && cn_rd_left(r) != 0 ? cn_rd_u8(r) : 0;
+	m->head.grants_patience = (flags & TRAILER_GRANTS_PATIENCE) != 0;
+	m->head.watch = flags & (uint8_t)~TRAILER_GRANTS_PATIENCE;
 	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
 }
 
@@ -178,7 +179,8 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 	if (m->head.patience_ms != 0) {
 		write_leb128(w, m->head.patience_ms);
-		cn_wr_u8(w, m->head.grants_patience ? TRAILER_GRANTS_PATIENCE : 0);
+		cn_wr_u8(
+			w, m->head.watch | (m->head.grants_patience ? TRAILER_GRANTS_PATIENCE : 0));
 	}
 }
 
@@ -323,6 +325,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 	ret->head.needed = 0;
 	ret->head.patience_ms = 0;
 	ret->head.grants_patience = false;
+	ret->head.watch = 0;
 	take_trailer_flags(&ret->head, 0);
 	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;

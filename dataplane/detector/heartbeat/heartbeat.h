@@ -93,6 +93,13 @@ enum cn_rival {
 	CN_RIVAL_PREVAILS /**< likewise, and it ranks above */
 };
 
+/** What a node says of watchers' probes; see controlplane/host/watcher/watch_probes.h. */
+enum cn_watch_flag {
+	CN_WATCH_WANTS_PROBES = 0x2, /**< a notice would save its ring the patience */
+	CN_WATCH_SENDS_PROBES = 0x4, /**< its daemon was to start a watcher */
+	CN_WATCH_USES_LINKS = 0x8    /**< its kernel can send to the ring's own addresses */
+};
+
 /** What a heartbeat says of its sender. */
 struct cn_heartbeat_head {
 	uint32_t nodeid;
@@ -119,6 +126,7 @@ struct cn_heartbeat_head {
 	enum cn_rival rival;  /**< the strongest that it hears itself */
 	uint32_t patience_ms; /**< for which its settings keep a silent member */
 	bool grants_patience; /**< its leases last as long; not from release 0.5.0 */
+	uint8_t watch;        /**< enum cn_watch_flag; zero from releases up to 0.6.0 */
 };
 
 /** @return true if the sender tells its clients that it has quorum. @role any */
@@ -153,6 +161,9 @@ struct cn_heartbeat {
 	struct cn_path path[CN_NODES_MAX];
 	uint64_t row_hash; /**< set by the decoder: equal for equal compact rows; 0: not compact */
 };
+
+/** No daemon has this incarnation, so a notice of it ends none. It is a watcher's probe. */
+#define CN_ENDED_PROBE 0u
 
 /** The daemon of a node has ended. */
 struct cn_ended {

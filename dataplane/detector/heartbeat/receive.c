@@ -237,8 +237,11 @@ static enum cn_verdict on_ended(struct cn_detector *d, const struct cn_ended *m,
 	if (idx == d->n) {
 		return CN_DROP_SOURCE;
 	}
-	if (d->node[idx].head.incarnation != 0 &&
-		(m->incarnation == d->node[idx].head.incarnation || CN_MUTANT(any_incarnation))) {
+	if (m->incarnation == CN_ENDED_PROBE) {
+		d->node[idx].n_watch_probes++;
+	} else if (d->node[idx].head.incarnation != 0 &&
+		   (m->incarnation == d->node[idx].head.incarnation ||
+			   CN_MUTANT(any_incarnation))) {
 		cn_ending_hear(d, idx, m->clean, now);
 	}
 	return CN_OK;

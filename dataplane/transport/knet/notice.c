@@ -19,8 +19,9 @@ uint32_t cn_knet_notice_seal(const struct cn_knet_notice_sender *from, const uin
 	buf.len += len;
 	if (from->key != NULL) {
 		buf.len = cn_knet_wire_add_trailer(buf.data, buf.len,
-			&(struct cn_knet_trailer){
-				.epoch = from->epoch, .counter = CN_REPLAY_LAST, .to = UINT32_MAX});
+			&(struct cn_knet_trailer){.epoch = from->epoch,
+				.counter = from->is_probe ? CN_REPLAY_PROBE : CN_REPLAY_LAST,
+				.to = UINT32_MAX});
 	}
 	cn_crypto_seal(from->key, &buf, 1);
 	return buf.len;

@@ -17,6 +17,7 @@ struct cn_knet_notice_sender {
 	uint16_t node;
 	struct cn_crypto_key *key; /**< NULL: in the clear */
 	uint64_t epoch;            /**< cn_keyring_epoch() */
+	bool is_probe;             /**< the datagram only tests the path, and ends no epoch */
 };
 
 /**

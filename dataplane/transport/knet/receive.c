@@ -203,7 +203,7 @@ static bool is_fresh(
 	if (packet->type == CN_KNET_PING && packet->has_trailer) {
 		cn_rollback_on_ping(k, p, packet, v == CN_REPLAY_ACCEPT, now);
 	}
-	if (v == CN_REPLAY_ACCEPT) {
+	if (v == CN_REPLAY_ACCEPT || v == CN_REPLAY_HARMLESS) {
 		return true;
 	}
 	if (v == CN_REPLAY_PROVEN) {

@@ -23,6 +23,9 @@
 /** Counter of an epoch's last packet, which reports its end and is sealed in advance. */
 #define CN_REPLAY_LAST CN_KNET_COUNTER_MAX
 
+/** Counter of a watcher's probe, which is sealed in advance too. No other packet has it. */
+#define CN_REPLAY_PROBE 0u
+
 /** Where a ping's `echo` has our clock, and our nonce. */
 #define CN_REPLAY_CLOCK_AT 0u
 #define CN_REPLAY_NONCE_AT 8u
@@ -37,7 +40,8 @@ enum cn_replay_state {
 /** What to do with a packet. */
 enum cn_replay_verdict {
 	CN_REPLAY_ACCEPT,
-	CN_REPLAY_PROVEN,    /**< accept; the state or the epoch is a new one */
+	CN_REPLAY_PROVEN,   /**< accept; the state or the epoch is a new one */
+	CN_REPLAY_HARMLESS, /**< accept a watcher's probe; it may be a copy, so it proves nothing */
 	CN_REPLAY_DUPLICATE, /**< it was accepted before */
 	CN_REPLAY_STALE,     /**< too old, or for another node */
 	CN_REPLAY_UNPROVEN,  /**< a replay, or the node has restarted: a ping finds out which */

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Beside a DPDK port that the kernel cannot send on, a daemon's end is reported between watch
-addresses. Nothing else that arrives there changes the ring, nor does the loss of that network.
+addresses. Nothing else that arrives there changes the ring, nor does the loss of that network,
+which the probes show.
 The token timeout is longer than any wait, so only a report can end a ring."""
 
 import re
@@ -12,6 +13,7 @@ import time
 import harness  # noqa: F401
 import netns
 import vsrun
+import watch_probes
 from checks import NotRun, expect
 from dpdk_ring import has_dpdk
 from failover_run import ALL, LONG, Run
@@ -55,7 +57,7 @@ def clear_notice(run, node):
     """What the node's watcher would send."""
     (pid,) = run.watchers(node)
     with open(f"/proc/{pid}/fd/0", "rb") as f:
-        return re.search(rb"CNENDED1.{12}", f.read(), re.S)[0]
+        return re.search(rb"CNENDED1.{4}(?!\0{8}).{8}", f.read(), re.S)[0]  # no probe
 
 
 def send(run, form, sender, datagrams, times=1):
@@ -120,6 +122,28 @@ def keyed(args):
         return run.end()
 
 
+def firewall(args):
+    """Node 3's watcher also reaches the ring's ports, so only the other two depend on the watch
+    network. Nothing is missed before a reload brings the addresses."""
+    with ring(args) as run:
+        run.begin(ALL)
+        if args.full:
+            watch_probes.never_warned(run, ALL)
+        give_addresses(run, IPV4)
+        run.filter(2, "ip saddr 10.78.0.0/24 drop", interface="host0")
+        run.filter(3, "ip saddr 10.78.0.0/24 drop", interface="host0")
+        run.cluster.nodes[1].daemon.send_signal(signal.SIGHUP)
+        watch_probes.misses(run, {1: [], 2: [1], 3: [1, 2]})
+        run.filter(3, "ip saddr 10.78.0.1 drop", interface="host0")
+        run.cluster.wait_log(3, watch_probes.RETURNED.format("node 2"))
+        watch_probes.misses(run, {1: [], 2: [1], 3: [1]})
+        run.expect_no_change(ALL)
+        killed(run, 2)
+        run.kill(1)
+        time.sleep(QUIET_S)
+        run.expect_no_change([2, 3])
+
+
 def refusals(args):
     with ring(args) as run:
         give_addresses(run, IPV4)
@@ -139,4 +163,5 @@ def refusals(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
-                [("in the clear", clear), ("with a key", keyed), ("refusals", refusals)])
+                [("in the clear", clear), ("with a key", keyed), ("a firewall", firewall),
+                 ("refusals", refusals)])

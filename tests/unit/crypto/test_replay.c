@@ -187,6 +187,20 @@ static void replay__last_packet__accepted_once_and_ends_the_epoch(void **state)
 	assert_int_equal(data(100), CN_REPLAY_UNPROVEN);
 }
 
+static void replay__watchers_probe__passes_in_its_epoch_and_changes_nothing(void **state)
+{
+	const struct cn_knet_packet probe = make(CN_KNET_DATA, EPOCH, CN_REPLAY_PROBE);
+
+	(void)state;
+	assert_unproven(make(CN_KNET_DATA, EPOCH >> 1, CN_REPLAY_PROBE));
+	assert_int_equal(judge(probe), CN_REPLAY_HARMLESS);
+	assert_int_equal(data(1), CN_REPLAY_ACCEPT);
+	now += LIMIT;
+	assert_int_equal(judge(probe), CN_REPLAY_HARMLESS);
+	now += 1; /* its copies do not keep the proof from lapsing */
+	assert_unproven(probe);
+}
+
 static void replay__last_packet_after_a_long_silence__accepted_once(void **state)
 {
 	(void)state;
@@ -315,6 +329,7 @@ int main(void)
 		TEST(replay__after_the_node_restarts__unproven),
 		TEST(replay__corosync_comes_and_goes__plain_packets_only_in_between),
 		TEST(replay__last_packet__accepted_once_and_ends_the_epoch),
+		TEST(replay__watchers_probe__passes_in_its_epoch_and_changes_nothing),
 		TEST(replay__last_packet_after_a_long_silence__accepted_once),
 		TEST(replay__last_packet_after_the_next_proof__unproven),
 		TEST(replay__sent_during_a_long_partition__unproven),

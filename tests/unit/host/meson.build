@@ -29,6 +29,9 @@ test('host_control_watch', executable('test_control_watch', 'test_control_watch.
   dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_pulse', executable('test_pulse', 'test_pulse.c',
   dependencies: [dep_unit, dep_health]), suite: 'unit')
+# Its watcher is the test's.
+test('host_watch_probes', executable('test_watch_probes', 'test_watch_probes.c',
+  dependencies: [dep_unit, dep_watcher]), suite: 'unit')
 test('host_agree', executable('test_agree', 'test_agree.c',
   dependencies: [dep_unit, dep_reload]), suite: 'unit')
 test('host_log', executable('test_log', 'test_log.c',

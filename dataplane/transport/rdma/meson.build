@@ -26,6 +26,7 @@ if dep_verbs.found()
     'rdma_rx.c',
     'rdma_seal.c',
     'rdma_sq.c',
+    'rdma_states.c',
     'rdma_thread.c',
     'rdma_tx.c',
     'verbs.c',

@@ -38,7 +38,7 @@ static void greet(struct cn_transport *t, struct cn_rdma_link *l)
 	const struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 	uint32_t len = GREETING_LEN;
 
-	if (t->keys->send == NULL || l->life != CN_RDMA_UP) {
+	if (t->keys->send == NULL || !cn_rdma_states_is_up(l->life)) {
 		return;
 	}
 	while (l->challenge == 0) {
@@ -130,10 +130,11 @@ void cn_rdma_auth_review(struct cn_transport *t)
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		struct cn_rdma_link *l = t->link[i];
 
-		if (l == NULL || l->life != CN_RDMA_UP || l->authentic || l->main_serial != 0) {
+		if (l == NULL || !cn_rdma_states_is_up(l->life) || l->authentic ||
+			l->main_serial != 0) {
 			continue;
 		}
-		if (l->used && cn_rdma_auth_required(t)) {
+		if (l->life == CN_RDMA_USED && cn_rdma_auth_required(t)) {
 			cn_rdma_link_fail(t, l); /* its peer has not followed the change */
 		} else {
 			cn_rdma_auth_begin(t, l);

@@ -8,6 +8,7 @@
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "rings/base/assert.h"
 
 /** Bits of `owed`, in the order in which the words are sent. */
 enum { OWES_END = 1, OWES_OFFER = 2, OWES_READY = 4 };
@@ -18,98 +19,100 @@ static void owe(struct cn_transport *t, struct cn_rdma_bulk *b, uint32_t word)
 	t->untold = true;
 }
 
-static void ask(struct cn_transport *t, struct cn_rdma_link *l, enum cn_rdma_bulk_need need)
+static void ask(struct cn_transport *t, struct cn_rdma_link *l, enum cn_rdma_event need)
 {
-	l->bulk.state = CN_RDMA_BULK_ASKED;
 	cn_rdma_note_put(&t->to_cm,
 		&(struct cn_rdma_note){.kind = CN_RDMA_NOTE_BULK_WANTED, .p = l, .a = need});
 }
 
-/** Takes the step that the two sides' states allow. */
-static void advance(struct cn_transport *t, struct cn_rdma_bulk *b)
+/** Gives up our queue pair, and the words that speak of it. */
+static void drop(struct cn_transport *t, struct cn_rdma_bulk *b)
 {
-	if (b->state == CN_RDMA_BULK_MADE && b->peer_qpn != 0) {
-		b->state = CN_RDMA_BULK_STARTING;
+	struct cn_rdma_link *bulk = b->link;
+
+	b->link = NULL;
+	b->owed = 0;
+	cn_rdma_link_fail(t, bulk);
+}
+
+/** Applies an event to the handshake of a main connection, and does what the new state needs. */
+static void advance(struct cn_transport *t, struct cn_rdma_link *l, enum cn_rdma_event event)
+{
+	struct cn_rdma_bulk *b = &l->bulk;
+
+	if (!cn_rdma_states_poll(l, event)) {
+		return;
+	}
+	if (b->state == CN_RDMA_BULK_OFFERED) {
+		b->owed = 0;
+		ask(t, l, CN_RDMA_NEED_PEERS);
+	} else if (b->state == CN_RDMA_BULK_STARTING) {
 		cn_rdma_note_put(&t->to_cm,
 			&(struct cn_rdma_note){
 				.kind = CN_RDMA_NOTE_BULK_START, .p = b->link, .a = b->peer_qpn});
-	} else if (b->state == CN_RDMA_BULK_STARTED && b->peer_ready) {
-		b->state = CN_RDMA_BULK_OPEN;
+	} else if (b->state == CN_RDMA_BULK_OPEN) {
 		cn_rdma_link_tell(t, CN_RDMA_NOTE_USED, b->link);
+	} else if (b->state == CN_RDMA_BULK_NONE) {
+		drop(t, b);
+		/* The peer's END is not answered, since that could end its next queue pair. */
+		if (event != CN_RDMA_HANDSHAKE_END) {
+			owe(t, b, OWES_END);
+		}
 	}
+}
+
+static CN_NOINLINE void want(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	cn_rdma_states_poll(l, CN_RDMA_HANDSHAKE_WANT);
+	ask(t, l, CN_RDMA_NEED_OURS);
 }
 
 void cn_rdma_bulk_want(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	if (l->bulk.state == CN_RDMA_BULK_NONE) {
-		ask(t, l, CN_RDMA_BULK_FOR_US);
+		want(t, l);
 	}
 }
 
-/** @return the handshake that a bulk connection belongs to; NULL: none any more */
-static struct cn_rdma_bulk *handshake_of(struct cn_transport *t, const struct cn_rdma_link *bulk)
+/** @return the main connection whose handshake a bulk connection belongs to; NULL: none any more */
+static struct cn_rdma_link *main_of(struct cn_transport *t, const struct cn_rdma_link *bulk)
 {
 	struct cn_rdma_link *l = cn_rdma_link_by_serial(t, bulk->main_serial);
 
-	return l != NULL && l->bulk.link == bulk ? &l->bulk : NULL;
+	return l != NULL && l->bulk.link == bulk ? l : NULL;
 }
 
 bool cn_rdma_bulk_made(struct cn_transport *t, struct cn_rdma_link *bulk)
 {
 	struct cn_rdma_link *l = cn_rdma_link_by_serial(t, bulk->main_serial);
 
-	if (l == NULL || l->life != CN_RDMA_UP || l->bulk.link != NULL) {
+	if (l == NULL || !cn_rdma_states_is_up(l->life)) {
 		return false;
 	}
 	l->bulk.link = bulk;
-	l->bulk.state = CN_RDMA_BULK_MADE;
 	owe(t, &l->bulk, OWES_OFFER);
-	advance(t, &l->bulk);
+	advance(t, l, CN_RDMA_HANDSHAKE_MADE);
 	return true;
 }
 
 void cn_rdma_bulk_started(struct cn_transport *t, struct cn_rdma_link *bulk)
 {
-	struct cn_rdma_bulk *b = handshake_of(t, bulk);
+	struct cn_rdma_link *l = main_of(t, bulk);
 
-	cn_assert(b != NULL && b->state == CN_RDMA_BULK_STARTING);
-	b->state = CN_RDMA_BULK_STARTED;
-	owe(t, b, OWES_READY);
-	advance(t, b);
+	cn_assert(l != NULL);
+	owe(t, &l->bulk, OWES_READY);
+	advance(t, l, CN_RDMA_HANDSHAKE_STARTED);
 }
 
 void cn_rdma_bulk_ended(struct cn_transport *t, const struct cn_rdma_link *bulk)
 {
-	struct cn_rdma_bulk *b = handshake_of(t, bulk);
+	struct cn_rdma_link *l = main_of(t, bulk);
 
-	if (b != NULL) {
-		*b = (struct cn_rdma_bulk){0};
-		owe(t, b, OWES_END);
-	}
-}
-
-/** The peer's queue pair is gone. It is not told of ours, since that could end its next. */
-static void peer_ended(struct cn_transport *t, struct cn_rdma_bulk *b)
-{
-	if (b->link != NULL) {
-		cn_rdma_link_fail(t, b->link);
-		b->owed = 0;
-	}
-	b->peer_qpn = 0;
-}
-
-static void take_offer(struct cn_transport *t, struct cn_rdma_link *l, uint32_t qpn)
-{
-	/* The peer has dropped the queue pair that ours is joined to. If ours were replaced, the
-	 * new OFFER could do the same to the peer's, without end. So both sides start over. */
-	if (l->bulk.peer_qpn != 0 && l->bulk.link != NULL) {
-		cn_rdma_link_fail(t, l->bulk.link);
-		return;
-	}
-	l->bulk.peer_qpn = qpn;
-	if (l->bulk.link == NULL) {
+	if (l != NULL) {
+		cn_rdma_states_poll(l, CN_RDMA_HANDSHAKE_LOST);
+		l->bulk.link = NULL;
 		l->bulk.owed = 0;
-		ask(t, l, CN_RDMA_BULK_FOR_PEER);
+		owe(t, &l->bulk, OWES_END);
 	}
 }
 
@@ -125,13 +128,13 @@ bool cn_rdma_bulk_take_word(struct cn_transport *t, struct cn_rdma_link *l, uint
 		return true;
 	}
 	if (is_offer) {
-		take_offer(t, l, qpn);
+		l->bulk.peer_qpn = qpn;
+		advance(t, l, CN_RDMA_HANDSHAKE_OFFER);
 	} else if (word == CN_RDMA_WORD_BULK_END) {
-		peer_ended(t, &l->bulk);
+		advance(t, l, CN_RDMA_HANDSHAKE_END);
 	} else {
-		l->bulk.peer_ready = l->bulk.state >= CN_RDMA_BULK_STARTING;
+		advance(t, l, CN_RDMA_HANDSHAKE_READY);
 	}
-	advance(t, &l->bulk);
 	return true;
 }
 

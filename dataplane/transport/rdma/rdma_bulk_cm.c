@@ -20,11 +20,10 @@ static struct cn_rdma_link *find_living(struct cn_rdma_cm *m, uint32_t serial)
 {
 	struct cn_rdma_link *l = m->link[serial % CN_RDMA_LINKS];
 
-	return l != NULL && l->sq.serial == serial && l->stage != CN_RDMA_ENDED ? l : NULL;
+	return l != NULL && l->sq.serial == serial && l->stage < CN_RDMA_ENDED ? l : NULL;
 }
 
-void cn_rdma_bulk_cm_wanted(
-	struct cn_rdma_cm *m, struct cn_rdma_link *l, enum cn_rdma_bulk_need need)
+void cn_rdma_bulk_cm_wanted(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum cn_rdma_event need)
 {
 	const char *lack = m->port->bulk_lack;
 
@@ -32,7 +31,7 @@ void cn_rdma_bulk_cm_wanted(
 		lack = "that node runs a release before 0.6.0, or its device offers none";
 	}
 	if (lack == NULL) {
-		l->attempts.need = CN_MAX(l->attempts.need, need);
+		cn_rdma_states_manage(l, need);
 	} else {
 		cn_rdma_report_add(&m->report,
 			"replicas' streams to node %u have no RDMA connection of their own, so "
@@ -46,7 +45,7 @@ void cn_rdma_bulk_cm_start(
 {
 	const struct cn_rdma_link *l = find_living(m, bulk->main_serial);
 
-	if (bulk->stage == CN_RDMA_ENDED) {
+	if (!cn_rdma_states_manage(bulk, CN_RDMA_STAGE_START_BULK)) {
 		return;
 	}
 	bulk->peer_qpn = peer_qpn;
@@ -72,8 +71,8 @@ static void make(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	struct cn_rdma_link *bulk = cn_rdma_cm_link_new(m);
 
 	l->attempts.at = now;
-	l->attempts.need = CN_RDMA_BULK_FOR_US;
 	if (bulk == NULL) {
+		cn_rdma_states_manage(l, CN_RDMA_NEED_UNMET);
 		back_off(&l->attempts, now);
 		return;
 	}
@@ -81,17 +80,17 @@ static void make(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	bulk->node = l->node;
 	bulk->mtu = l->mtu;
 	bulk->agrees_mtu = l->agrees_mtu;
-	bulk->stage = CN_RDMA_BULK;
 	bulk->deadline = now + HANDSHAKE_MAX;
 	if (!cn_rdma_qp_make_bulk(m, bulk, l)) {
 		cn_rdma_cm_link_end(m, bulk, now);
+		cn_rdma_states_manage(l, CN_RDMA_NEED_UNMET);
 		back_off(&l->attempts, now);
 		return;
 	}
 	m->stats.bulk_attempts++;
 	l->attempts.serial = bulk->sq.serial;
-	l->attempts.need = CN_RDMA_BULK_FOR_NOBODY;
-	bulk->shown = true;
+	cn_rdma_states_manage(l, CN_RDMA_NEED_MET);
+	cn_rdma_states_manage(bulk, CN_RDMA_STAGE_MAKE_BULK);
 	cn_rdma_note_put(
 		&m->t->to_data, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_KNOWN, .p = bulk});
 }
@@ -103,7 +102,7 @@ static cn_ns keep(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	struct cn_rdma_link *bulk = find_living(m, a->serial);
 
 	if (bulk != NULL) {
-		a->need = CN_RDMA_BULK_FOR_NOBODY;
+		cn_rdma_states_manage(l, CN_RDMA_NEED_MET);
 		if (bulk->deadline > now) {
 			return bulk->deadline;
 		}

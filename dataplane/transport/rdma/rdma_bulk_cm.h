@@ -9,8 +9,7 @@
 #include "dataplane/transport/rdma/rdma.h"
 
 /** Takes CN_RDMA_NOTE_BULK_WANTED for a main connection. @role helper */
-void cn_rdma_bulk_cm_wanted(
-	struct cn_rdma_cm *m, struct cn_rdma_link *l, enum cn_rdma_bulk_need need);
+void cn_rdma_bulk_cm_wanted(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum cn_rdma_event need);
 
 /** Takes CN_RDMA_NOTE_BULK_START. @role helper */
 void cn_rdma_bulk_cm_start(

@@ -5,6 +5,7 @@
 #ifndef CN_RDMA_BULK_PARTS_H
 #define CN_RDMA_BULK_PARTS_H
 
+#include "dataplane/transport/rdma/rdma_states.h"
 #include "rings/base/time.h"
 
 #include <stdbool.h>
@@ -28,26 +29,13 @@
 /** In the id of a work request: it receives a bundle. */
 #define CN_RDMA_WR_BULK (UINT64_C(1) << 62)
 
-struct cn_rdma_link;
-
 /** The handshake, as the poll thread keeps it in a main connection. */
 struct cn_rdma_bulk {
-	enum cn_rdma_bulk_state {
-		CN_RDMA_BULK_NONE,
-		CN_RDMA_BULK_ASKED,    /**< the manager is to make a queue pair, if it can */
-		CN_RDMA_BULK_MADE,     /**< the peer's is not known yet */
-		CN_RDMA_BULK_STARTING, /**< the manager joins the two */
-		CN_RDMA_BULK_STARTED,  /**< ours receives */
-		CN_RDMA_BULK_OPEN      /**< both do */
-	} state;
+	enum cn_rdma_bulk_state state;
 	struct cn_rdma_link *link; /**< from CN_RDMA_BULK_MADE on */
-	uint32_t peer_qpn;         /**< 0: not offered */
+	uint32_t peer_qpn;         /**< of its latest OFFER */
 	uint32_t owed;             /**< words to send, a bit for each */
-	bool peer_ready;
 };
-
-/** Who waits for a queue pair, in rising urgency. */
-enum cn_rdma_bulk_need { CN_RDMA_BULK_FOR_NOBODY, CN_RDMA_BULK_FOR_US, CN_RDMA_BULK_FOR_PEER };
 
 /** What the manager keeps in a main connection. */
 struct cn_rdma_bulk_attempts {

@@ -98,11 +98,8 @@ static void link_done(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 		cn_rdma_port_qp_close(m->port, l->qp);
 		l->qp = NULL;
 	}
-	l->late = true;
 	if (l->failed && m->t->conf.detector && !m->port->iwarp && m->n_late < CN_RDMA_LINKS / 4) {
 		l->deadline = now + FAILED_WAIT;
-	} else if (!l->shown) { /* else the wait began in stop() */
-		l->deadline = now + GOODBYE_WAIT;
 	}
 	m->n_late++;
 }
@@ -119,7 +116,7 @@ static cn_ns free_late(struct cn_rdma_cm *m, cn_ns now)
 	}
 	for (uint32_t i = 0; n != 0; i++) {
 		struct cn_rdma_link *l = m->link[i];
-		if (l == NULL || !l->late) {
+		if (l == NULL || l->stage != CN_RDMA_RELEASED) {
 			continue;
 		}
 		n--;
@@ -153,15 +150,15 @@ static void conn_free(struct cn_rdma_link *l, cn_ns now)
 static void link_over(
 	struct cn_rdma_cm *m, struct cn_rdma_link *l, enum cn_rdma_note_kind why, cn_ns now)
 {
-	if (l->stage == CN_RDMA_ENDED) {
+	m->stats.cm_lost += l->stage == CN_RDMA_ESTABLISHED;
+	if (!cn_rdma_states_manage(l, CN_RDMA_STAGE_END)) {
 		return;
 	}
-	m->stats.cm_lost += l->stage == CN_RDMA_ESTABLISHED;
-	l->stage = CN_RDMA_ENDED;
 	conn_free(l, now);
-	if (l->shown) {
+	if (l->stage == CN_RDMA_ENDED) {
 		note(m, why, l);
 	} else {
+		l->deadline = now + GOODBYE_WAIT;
 		link_done(m, l, now);
 	}
 }
@@ -197,15 +194,11 @@ static void link_failed(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	cn_rdma_cm_link_end(m, l, now);
 }
 
-static void show(struct cn_rdma_cm *m, struct cn_rdma_link *l)
-{
-	l->shown = true;
-	note(m, CN_RDMA_NOTE_KNOWN, l);
-}
-
 static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
-	l->stage = CN_RDMA_ESTABLISHED;
+	if (!cn_rdma_states_manage(l, CN_RDMA_STAGE_CONFIRM)) {
+		return;
+	}
 	l->deadline = l->candidate ? l->deadline : CN_NEVER;
 	l->conn->backoff = CN_RDMA_CM_BACKOFF_MIN;
 	m->stats.cm_established++;
@@ -215,9 +208,9 @@ static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 /** Sends the request or the acceptance of a link that can receive. */
 static void greet(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	l->stage = l->active ? CN_RDMA_REQUESTED : CN_RDMA_ACCEPTED;
+	cn_rdma_states_manage(l, l->active ? CN_RDMA_STAGE_REQUEST : CN_RDMA_STAGE_ACCEPT);
 	if (!l->active) {
-		show(m, l);
+		note(m, CN_RDMA_NOTE_KNOWN, l);
 	}
 	if (!cn_rdma_qp_greet(m, l)) {
 		link_failed(m, l, now);
@@ -231,8 +224,7 @@ static void fill_and_greet(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns n
 		greet(m, l, now);
 		return;
 	}
-	l->stage = CN_RDMA_FILLING;
-	l->shown = true;
+	cn_rdma_states_manage(l, CN_RDMA_STAGE_FILL);
 	note(m, CN_RDMA_NOTE_FILL, l);
 }
 
@@ -255,7 +247,7 @@ static void begin(struct cn_rdma_cm *m, struct cn_rdma_conn *c, cn_ns now)
 	l->conn = c;
 	l->node = c->node;
 	l->active = true;
-	l->stage = CN_RDMA_RESOLVING;
+	cn_rdma_states_manage(l, CN_RDMA_STAGE_BEGIN);
 	l->deadline = now + ATTEMPT_MAX;
 	c->link = l;
 	if (v->id_create(m->port->channel, &l->id, l, RDMA_PS_TCP) != 0) {
@@ -284,16 +276,21 @@ static void ask(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	fill_and_greet(m, l, now);
 }
 
+static bool awaits_answer(const struct cn_rdma_link *l)
+{
+	return l->stage == CN_RDMA_REQUESTED || l->stage == CN_RDMA_FILLED_REQUESTED;
+}
+
 static void answered(
 	struct cn_rdma_cm *m, struct cn_rdma_link *l, const struct rdma_conn_param *p, cn_ns now)
 {
-	if (l->stage != CN_RDMA_REQUESTED ||
-		!cn_rdma_hello_read(l, p->private_data, p->private_data_len) ||
+	if (!awaits_answer(l) || !cn_rdma_hello_read(l, p->private_data, p->private_data_len) ||
 		!cn_rdma_qp_start(m, l)) {
 		link_failed(m, l, now);
 		return;
 	}
-	show(m, l);
+	cn_rdma_states_manage(l, CN_RDMA_STAGE_ANSWER);
+	note(m, CN_RDMA_NOTE_KNOWN, l);
 	/* Once the other side knows, it sends. With iWARP it already knows. */
 	if (!m->port->iwarp && m->port->v->establish(l->id) != 0) {
 		link_failed(m, l, now);
@@ -394,27 +391,29 @@ static bool is_peers_end(const struct cn_rdma_cm *m, const struct cn_rdma_link *
 static void link_event(
 	struct cn_rdma_cm *m, struct cn_rdma_link *l, const struct rdma_cm_event *ev, cn_ns now)
 {
-	if (l->stage == CN_RDMA_ENDED) {
+	if (l->stage >= CN_RDMA_ENDED) {
 		return;
 	}
 	switch ((int)ev->event) { /* as an int: newer libraries add events */
 	case RDMA_CM_EVENT_ADDR_RESOLVED:
-		l->stage = CN_RDMA_ROUTING;
-		if (m->port->v->resolve_route(l->id, RESOLVE_MS) != 0) {
+		if (cn_rdma_states_manage(l, CN_RDMA_STAGE_ADDRESS) &&
+			m->port->v->resolve_route(l->id, RESOLVE_MS) != 0) {
 			link_failed(m, l, now);
 		}
 		break;
 	case RDMA_CM_EVENT_ROUTE_RESOLVED:
-		ask(m, l, now);
+		if (cn_rdma_states_manage(l, CN_RDMA_STAGE_ROUTE)) {
+			ask(m, l, now);
+		}
 		break;
 	case RDMA_CM_EVENT_CONNECT_RESPONSE:
 		answered(m, l, &ev->param.conn, now);
 		break;
 	case RDMA_CM_EVENT_ESTABLISHED:
-		if (l->stage == CN_RDMA_ACCEPTED) {
-			established(m, l);
-		} else if (l->stage == CN_RDMA_REQUESTED && m->port->iwarp) {
+		if (awaits_answer(l) && m->port->iwarp) {
 			answered(m, l, &ev->param.conn, now); /* its only answer */
+		} else {
+			established(m, l);
 		}
 		break;
 	case RDMA_CM_EVENT_REJECTED:
@@ -486,7 +485,7 @@ static void confirm(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 
 static void used(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	if (l->stage == CN_RDMA_ENDED) {
+	if (!cn_rdma_states_manage(l, CN_RDMA_STAGE_USED)) {
 		return;
 	}
 	l->deadline = CN_NEVER;
@@ -503,7 +502,7 @@ static void stop(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
 	m->stats.cm_lost += l->stage == CN_RDMA_ESTABLISHED;
 	l->failed |= l->stage == CN_RDMA_ESTABLISHED;
-	l->stage = CN_RDMA_ENDED;
+	cn_rdma_states_manage(l, CN_RDMA_STAGE_STOP);
 	conn_free(l, now);
 	l->deadline = now + GOODBYE_WAIT;
 	cn_rdma_qp_stop(m, l);
@@ -511,6 +510,7 @@ static void stop(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 
 static void close_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
+	cn_rdma_states_manage(l, CN_RDMA_STAGE_CLOSE);
 	cn_rdma_port_qp_close(m->port, l->qp);
 	l->qp = NULL;
 	note(m, CN_RDMA_NOTE_GONE, l);
@@ -532,7 +532,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		cn_rdma_qp_report(m, &n);
 		break;
 	case CN_RDMA_NOTE_FILLED:
-		if (((struct cn_rdma_link *)n.p)->stage == CN_RDMA_FILLING) {
+		if (cn_rdma_states_manage(n.p, CN_RDMA_STAGE_FILLED)) {
 			greet(m, n.p, now);
 		}
 		break;
@@ -549,6 +549,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		close_qp(m, n.p);
 		break;
 	case CN_RDMA_NOTE_FREE:
+		cn_rdma_states_manage(n.p, CN_RDMA_STAGE_FREE);
 		link_done(m, n.p, now);
 		break;
 	case CN_RDMA_NOTE_HALT:
@@ -561,7 +562,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		cn_rdma_nodes_take(m, now);
 		break;
 	case CN_RDMA_NOTE_BULK_WANTED:
-		cn_rdma_bulk_cm_wanted(m, n.p, (enum cn_rdma_bulk_need)n.a);
+		cn_rdma_bulk_cm_wanted(m, n.p, (enum cn_rdma_event)n.a);
 		break;
 	case CN_RDMA_NOTE_BULK_START:
 		cn_rdma_bulk_cm_start(m, n.p, n.a, now);
@@ -700,7 +701,7 @@ void cn_rdma_cm_fini(struct cn_rdma_cm *m)
 	}
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		if (m->link[i] != NULL) {
-			if (m->link[i]->shown && m->link[i]->id != NULL) {
+			if (m->link[i]->stage >= CN_RDMA_FILLING && m->link[i]->id != NULL) {
 				(void)m->port->v->disconnect(m->link[i]->id); /* says goodbye */
 			}
 			link_free(m, m->link[i]);

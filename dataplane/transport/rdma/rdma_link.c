@@ -89,7 +89,6 @@ void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l)
 
 static void stop(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	l->life = CN_RDMA_STOPPING;
 	l->sq.failed = true; /* no post may run beside the manager's calls */
 	if (l->main_serial != 0) {
 		cn_rdma_bulk_ended(t, l);
@@ -103,13 +102,13 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 	bool used = p != NULL && p->link == l;
 
-	if (l->life >= CN_RDMA_STOPPING) {
+	if (!cn_rdma_states_poll(l, CN_RDMA_LIFE_END)) {
 		return false;
 	}
 	if (used) {
 		p->link = NULL;
 	}
-	if (l->bulk.link != NULL) {
+	if (l->bulk.link != NULL && cn_rdma_states_poll(l->bulk.link, CN_RDMA_LIFE_END)) {
 		stop(t, l->bulk.link);
 	}
 	stop(t, l);
@@ -128,7 +127,7 @@ void cn_rdma_link_dry(struct cn_transport *t)
 	for (uint32_t i = 0; i < CN_RDMA_LINKS && t->n_stopped != 0; i++) {
 		struct cn_rdma_link *l = t->link[i];
 		if (l != NULL && l->life == CN_RDMA_STOPPED) {
-			l->life = CN_RDMA_CLOSING;
+			cn_rdma_states_poll(l, CN_RDMA_LIFE_DRY);
 			t->n_stopped--;
 			cn_rdma_link_tell(t, CN_RDMA_NOTE_CLOSE, l);
 		}
@@ -162,11 +161,11 @@ static void enter(struct cn_transport *t, struct cn_rdma_link *l)
 	t->link[l->sq.serial % CN_RDMA_LINKS] = l;
 	l->next_qpn = *chain;
 	*chain = l;
-	l->life = CN_RDMA_KNOWN;
 }
 
 static void take_fill(struct cn_transport *t, struct cn_rdma_link *l)
 {
+	cn_rdma_states_poll(l, CN_RDMA_LIFE_FILL);
 	enter(t, l);
 	cn_rdma_rq_refill_link(t, l);
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_FILLED, l);
@@ -176,11 +175,12 @@ static void take_known(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 
-	if (l->rq_depth == 0) {
+	if (l->life == CN_RDMA_UNKNOWN) {
 		enter(t, l);
 	}
+	cn_rdma_states_poll(l, CN_RDMA_LIFE_KNOWN);
 	if (l->main_serial != 0 && !cn_rdma_bulk_made(t, l)) {
-		stop(t, l);
+		(void)end(t, l);
 	}
 	if (l->main_serial != 0 || p == NULL || cn_rdma_auth_required(t)) {
 		return;
@@ -195,7 +195,7 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 
-	if (l->used || l->life != CN_RDMA_UP) {
+	if (l->life != CN_RDMA_UP) {
 		return;
 	}
 	if (p == NULL) {
@@ -208,7 +208,7 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 	if (p->link != NULL) {
 		(void)end(t, p->link); /* the other side began anew: it is alive */
 	}
-	l->used = true;
+	cn_rdma_states_poll(l, CN_RDMA_LIFE_USE);
 	p->link = l;
 	p->ah = l->ah;
 	t->untold = true;
@@ -217,10 +217,9 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 
 static void take_up(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (l->life != CN_RDMA_KNOWN) {
+	if (!cn_rdma_states_poll(l, CN_RDMA_LIFE_UP)) {
 		return; /* it has failed meanwhile */
 	}
-	l->life = CN_RDMA_UP;
 	if (l->main_serial != 0) {
 		cn_rdma_bulk_started(t, l);
 	} else {
@@ -253,6 +252,7 @@ static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	struct cn_rdma_link **at = &t->by_qpn[l->qpn % CN_RDMA_LINKS];
 
+	cn_rdma_states_poll(l, CN_RDMA_LIFE_GONE);
 	while (*at != l) {
 		cn_assert(*at != NULL);
 		at = &(*at)->next_qpn;
@@ -343,8 +343,7 @@ static void give_peers(struct cn_transport *t)
 
 static void take_stopped(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	cn_assert(l->life == CN_RDMA_STOPPING);
-	l->life = CN_RDMA_STOPPED;
+	cn_rdma_states_poll(l, CN_RDMA_LIFE_STOPPED);
 	t->n_stopped++;
 }
 

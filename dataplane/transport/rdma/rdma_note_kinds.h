@@ -43,7 +43,7 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_HALT,        /**< the queue pair for datagrams has failed: stop it */
 	CN_RDMA_NOTE_REVIVE,      /**< all that it had received was read: start it again */
 	CN_RDMA_NOTE_PEERS,       /**< the list of nodes has changed: cn_transport.new_peers */
-	CN_RDMA_NOTE_BULK_WANTED, /**< link p needs a bulk connection: enum cn_rdma_bulk_need a */
+	CN_RDMA_NOTE_BULK_WANTED, /**< link p needs a bulk connection: event a of its need */
 	CN_RDMA_NOTE_BULK_START,  /**< join bulk connection p to the peer's queue pair a */
 	CN_RDMA_NOTE_HEARD, /**< node a, not connected, sent a datagram from b, port c and gid */
 	CN_RDMA_NOTE_LEFT   /**< the poll thread does not use the port until it is opened */

@@ -8,6 +8,7 @@
 
 #include "dataplane/transport/rdma/rdma_bulk_parts.h"
 #include "dataplane/transport/rdma/rdma_seal.h"
+#include "dataplane/transport/rdma/rdma_states.h"
 #include "dataplane/transport/rdma/verbs.h"
 #include "dataplane/transport/transport.h"
 #include "rings/arena/arena.h"
@@ -129,27 +130,6 @@ struct cn_rdma_sq {
 	struct cn_rdma_buf **held; /**< [cap]; NULL: inline */
 };
 
-/** Life of a connection as the poll thread sees it. */
-enum cn_rdma_life {
-	CN_RDMA_KNOWN,    /**< may receive */
-	CN_RDMA_UP,       /**< may send, too */
-	CN_RDMA_STOPPING, /**< over; the manager was told to stop it */
-	CN_RDMA_STOPPED,  /**< stopped; what was received is still being read */
-	CN_RDMA_CLOSING   /**< the manager was told to destroy its queue pair */
-};
-
-/** Life of a connection as the manager sees it. */
-enum cn_rdma_stage {
-	CN_RDMA_RESOLVING,
-	CN_RDMA_ROUTING,
-	CN_RDMA_FILLING,   /**< the poll thread posts its first receive buffers */
-	CN_RDMA_REQUESTED, /**< we asked */
-	CN_RDMA_ACCEPTED,  /**< we accepted, and wait for the confirmation */
-	CN_RDMA_ESTABLISHED,
-	CN_RDMA_BULK, /**< a bulk connection, whose handshake is the poll thread's */
-	CN_RDMA_ENDED /**< the poll thread knows, or never knew it */
-};
-
 /**
  * Most pieces of a frame: twice what the longest frame needs in buffers of 1,024 bytes. Until the
  * last one has come, each occupies a buffer that all connections share.
@@ -177,10 +157,8 @@ struct cn_rdma_link {
 	uint32_t rq_posted;
 	bool in_group;           /**< the peer says that it hears us by multicast */
 	enum cn_rdma_hears told; /**< what it was told of how we hear it */
-	bool proven;             /**< a message has come before the connection was up */
 	bool broken;             /**< it broke the rules: nothing more is read from it */
 	bool authentic;          /**< the peer has returned our challenge */
-	bool used;               /**< it has become its peer's connection */
 	uint64_t challenge;      /**< ours; 0: not sent yet */
 	uint64_t peer_challenge;
 	bool owes_offer;        /**< the peer lacks our latest offer of AES-GCM */
@@ -196,11 +174,8 @@ struct cn_rdma_link {
 	struct cn_rdma_conn *conn; /**< NULL: the peer has a newer one, or is gone */
 	struct rdma_cm_id *id;
 	struct ibv_qp *qp;
-	bool shown;        /**< the poll thread knows it */
 	bool active;       /**< we asked for it */
-	bool late;         /**< it is to be freed at its deadline, or once the port is up */
 	bool failed;       /**< it ended by an error on this side; the peer may not know */
-	bool draining;     /**< stopped; the device's last receive is awaited until the deadline */
 	bool drained;      /**< the device has reported its last receive */
 	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
 	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */

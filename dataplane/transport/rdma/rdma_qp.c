@@ -209,7 +209,6 @@ void cn_rdma_qp_stop(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_ERR};
 
 	(void)m->port->v->qp_modify(l->qp, &a, IBV_QP_STATE); /* it may be there already */
-	l->draining = true;
 	m->n_draining++;
 }
 
@@ -253,14 +252,14 @@ cn_ns cn_rdma_qp_keep(struct cn_rdma_cm *m, cn_ns now)
 	for (uint32_t i = 0; i < CN_RDMA_LINKS && m->n_draining != 0; i++) {
 		struct cn_rdma_link *l = m->link[i];
 
-		if (l == NULL || !l->draining) {
+		if (l == NULL || l->stage != CN_RDMA_DRAINING) {
 			continue;
 		}
 		if (waits && !l->drained && l->deadline > now) {
 			at = cn_ns_min(at, l->deadline);
 			continue;
 		}
-		l->draining = false;
+		cn_rdma_states_manage(l, CN_RDMA_STAGE_DRAIN);
 		m->n_draining--;
 		cn_rdma_note_put(&m->t->to_data,
 			&(struct cn_rdma_note){.kind = CN_RDMA_NOTE_STOPPED, .p = l});

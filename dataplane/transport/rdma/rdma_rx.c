@@ -312,8 +312,8 @@ static struct cn_frame *take_piece(struct cn_transport *t, struct cn_rdma_link *
 /** Who sends is connected, even if the handshake's last packet was lost. */
 static void prove(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (l->life == CN_RDMA_KNOWN && !l->proven) {
-		l->proven = true;
+	if (l->life == CN_RDMA_KNOWN) {
+		cn_rdma_states_poll(l, CN_RDMA_LIFE_MESSAGE);
 		cn_rdma_link_tell(t, CN_RDMA_NOTE_PROVEN, l);
 	}
 }

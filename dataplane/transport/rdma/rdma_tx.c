@@ -202,7 +202,7 @@ static void send_connected(struct cn_transport *t, struct outgoing *o, struct cn
 	if (cn_rdma_sq_room(&l->sq) < need) {
 		(void)cn_rdma_rx_reap(t); /* looked at below */
 	}
-	if (cn_rdma_sq_room(&l->sq) < need || l->life != CN_RDMA_UP) {
+	if (cn_rdma_sq_room(&l->sq) < need || l->life != CN_RDMA_USED) {
 		t->rdma.tx_drop_full++;
 		return;
 	}

@@ -501,6 +501,13 @@ int cn_rdma_link_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t
 	t->n_later = n;
 	t->peers_late = true;
 	give_peers(t);
+	/* The manager may skip this list for a newer one that has the node again. It would then keep
+	 * a connection that this thread has forgotten, and never make another. */
+	for (uint32_t k = 0; k < n_old; k++) {
+		if (old[k].link != NULL && cn_rdma_link_peer(t, old[k].node) == NULL) {
+			(void)end(t, old[k].link);
+		}
+	}
 	return 0;
 }
 

@@ -293,6 +293,25 @@ static void connect__goodbye_lost__the_side_that_noticed_asks(void **state)
 	bed_expect(3, 70, 3);
 }
 
+/** The manager is given only the newest list, so it does not see that the node was left out. */
+static void peers__removed_and_added_while_the_manager_is_busy__connected_again(void **state)
+{
+	struct cn_peer peers[2];
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_RC);
+	memcpy(peers, bed[0].t->later, sizeof peers);
+	assert_int_equal(bed_ops->peers_set(bed[0].t, peers, 2), 0);
+	assert_int_equal(bed_ops->peers_set(bed[0].t, peers, 1), 0);
+	assert_int_equal(bed_ops->peers_set(bed[0].t, peers, 2), 0);
+	bed_turn(300);
+	assert_int_equal(bed_connected(1), 1);
+	assert_int_equal(bed[0].n_lost, 0);
+	assert_int_equal(bed_send(1, 2, 5000, 1), 1);
+	bed_turn(2);
+	bed_expect(2, 5000, 1);
+}
+
 static void completion__error__connection_anew(void **state)
 {
 	static const enum ibv_wc_status all[] = {IBV_WC_LOC_QP_OP_ERR, IBV_WC_REM_OP_ERR,
@@ -726,6 +745,7 @@ int main(void)
 		CASE(connect__fails_at_its_end__addresses_known),
 		CASE(connect__all__no_group_with_data_by_connections),
 		CASE(connect__goodbye_lost__the_side_that_noticed_asks),
+		CASE(peers__removed_and_added_while_the_manager_is_busy__connected_again),
 		CASE(completion__error__connection_anew),
 		CASE(completion__receive_failed__connection_anew),
 		CASE(completion__datagram_failed__queue_pair_revived),

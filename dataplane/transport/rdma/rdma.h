@@ -145,6 +145,7 @@ struct cn_rdma_cm {
 	bool listening;
 	bool port_up;
 	bool halted;    /**< the queue pair for datagrams has failed and is not started again yet */
+	bool unstopped; /**< the device has refused to stop it */
 	bool drained;   /**< the device has reported that queue pair's last receive */
 	cn_ns drain_at; /**< end of the wait for that report; 0: no wait */
 	cn_ns revive_at; /**< next attempt; CN_NEVER: the poll thread reads what it received */

@@ -141,7 +141,7 @@ void cn_rdma_group_halt(struct cn_rdma_cm *m, cn_ns now)
 	m->n_revive_failed = 0;
 	m->stats.device_errors++;
 	leave(m);
-	(void)m->port->v->qp_modify(m->port->ud, &a, IBV_QP_STATE); /* it may be there already */
+	m->unstopped = m->port->v->qp_modify(m->port->ud, &a, IBV_QP_STATE) != 0;
 	m->drain_at = m->port->shared ? now + DRAIN_MAX : now;
 }
 
@@ -178,6 +178,9 @@ cn_ns cn_rdma_group_keep(struct cn_rdma_cm *m, cn_ns now)
 			return m->drain_at;
 		}
 		m->drain_at = 0;
+		if (m->unstopped && !m->drained) {
+			cn_rdma_repair_unstopped(m, now);
+		}
 		tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_HALTED});
 	}
 	if (m->halted && m->revive_at <= now) {

@@ -176,6 +176,7 @@ struct cn_rdma_link {
 	struct ibv_qp *qp;
 	bool active;       /**< we asked for it */
 	bool failed;       /**< it ended by an error on this side; the peer may not know */
+	bool unstopped;    /**< the device has refused to stop its queue pair */
 	bool drained;      /**< the device has reported its last receive */
 	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
 	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */

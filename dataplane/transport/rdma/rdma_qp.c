@@ -9,6 +9,7 @@
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
+#include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 
 #include <arpa/inet.h>
@@ -208,7 +209,7 @@ void cn_rdma_qp_stop(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_ERR};
 
-	(void)m->port->v->qp_modify(l->qp, &a, IBV_QP_STATE); /* it may be there already */
+	l->unstopped = m->port->v->qp_modify(l->qp, &a, IBV_QP_STATE) != 0;
 	m->n_draining++;
 }
 
@@ -258,6 +259,9 @@ cn_ns cn_rdma_qp_keep(struct cn_rdma_cm *m, cn_ns now)
 		if (waits && !l->drained && l->deadline > now) {
 			at = cn_ns_min(at, l->deadline);
 			continue;
+		}
+		if (l->unstopped && !l->drained) {
+			cn_rdma_repair_unstopped(m, now);
 		}
 		cn_rdma_states_manage(l, CN_RDMA_STAGE_DRAIN);
 		m->n_draining--;

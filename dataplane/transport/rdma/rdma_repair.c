@@ -51,6 +51,16 @@ void cn_rdma_repair_event(struct cn_rdma_cm *m, enum rdma_cm_event_type type, cn
 	}
 }
 
+void cn_rdma_repair_unstopped(struct cn_rdma_cm *m, cn_ns now)
+{
+	if (m->port->shared && m->repair == CN_RDMA_WORKS) {
+		cn_rdma_report_add(&m->report,
+			"%s cannot stop a queue pair: the port is reopened; see the kernel's log",
+			m->port->ctx->device->name);
+		cn_rdma_repair_begin(m, now);
+	}
+}
+
 void cn_rdma_repair_left(struct cn_rdma_cm *m, cn_ns now)
 {
 	cn_assert(m->repair == CN_RDMA_LEAVING);

@@ -17,6 +17,14 @@
 void cn_rdma_repair_begin(struct cn_rdma_cm *m, cn_ns now);
 /** An event of the port's listener: its address may be elsewhere, or nowhere. @role helper */
 void cn_rdma_repair_event(struct cn_rdma_cm *m, enum rdma_cm_event_type type, cn_ns now);
+/**
+ * The device has refused to stop a queue pair, and has not reported its last receive, as it would
+ * if that had failed already. So the queue pair may still take buffers from a shared queue, which
+ * would be lost with it. Only reopening the port brings those back.
+ *
+ * @role helper
+ */
+void cn_rdma_repair_unstopped(struct cn_rdma_cm *m, cn_ns now);
 /** The poll thread has let go of the port. @role helper */
 void cn_rdma_repair_left(struct cn_rdma_cm *m, cn_ns now);
 /** Does what is due. @return when to be called again. @role helper */

@@ -121,6 +121,22 @@ static void stop__message_half_received__buffer_returns(void **state)
 	}
 }
 
+static void stop__refused_with_a_message_half_received__buffer_returns(void **state)
+{
+	static const enum ibv_qp_type types[] = {IBV_QPT_RC, IBV_QPT_UD};
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(types); i++) {
+		fabric_half_receive(0, types[i]);
+		fabric.fail[FABRIC_MODIFY] = 1;
+		fabric_async_qp(0, IBV_EVENT_QP_FATAL, types[i]);
+		bed_turn(1000);
+		assert_int_equal(bed_connected(1), 1);
+		check_buffers(1);
+	}
+}
+
 static void stop__last_receive_never_reported__ends_anyway(void **state)
 {
 	(void)state;
@@ -540,6 +556,7 @@ int main(void)
 		CASE(receive_queues__own_one_not_filled__filled_later),
 		CASE(receive_queues__any_number_of_nodes__memory_bounded),
 		CASE(stop__message_half_received__buffer_returns),
+		CASE(stop__refused_with_a_message_half_received__buffer_returns),
 		CASE(stop__last_receive_never_reported__ends_anyway),
 		CASE(inline_size__limited__largest_that_fits),
 		CASE(inline_size__none__everything_from_buffers),

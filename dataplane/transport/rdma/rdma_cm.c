@@ -667,6 +667,9 @@ cn_ns cn_rdma_cm_step(struct cn_rdma_cm *m, cn_ns now)
 	at = cn_ns_min(at, cn_rdma_repair_keep(m, now));
 	if (m->repair == CN_RDMA_WORKS) {
 		at = cn_ns_min(at, cn_rdma_group_keep(m, now));
+		at = m->repair == CN_RDMA_WORKS ? at : now; /* it may have given the port up */
+	}
+	if (m->repair == CN_RDMA_WORKS) {
 		start_listening(m, now);
 		at = cn_ns_min(at, m->listening ? keep_connected(m, now) : m->listen_at);
 		at = cn_ns_min(at, cn_rdma_bulk_cm_keep(m, now));

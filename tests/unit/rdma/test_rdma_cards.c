@@ -137,6 +137,19 @@ static void stop__refused_with_a_message_half_received__buffer_returns(void **st
 	}
 }
 
+/** Node 2 is the one that is asked, so its new listener has to listen. */
+static void revive__refused_at_the_node_that_is_asked__connected_again(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	bed_turn(1000);
+	fabric.stays_in_error = true;
+	fabric_async_qp(1, IBV_EVENT_QP_FATAL, IBV_QPT_UD);
+	bed_turn(3000);
+	assert_int_equal(bed[1].t->cm.stats.reopened, 1);
+	assert_int_equal(bed_connected(1) + bed_connected(2), 2);
+}
+
 static void stop__last_receive_never_reported__ends_anyway(void **state)
 {
 	(void)state;
@@ -557,6 +570,7 @@ int main(void)
 		CASE(receive_queues__any_number_of_nodes__memory_bounded),
 		CASE(stop__message_half_received__buffer_returns),
 		CASE(stop__refused_with_a_message_half_received__buffer_returns),
+		CASE(revive__refused_at_the_node_that_is_asked__connected_again),
 		CASE(stop__last_receive_never_reported__ends_anyway),
 		CASE(inline_size__limited__largest_that_fits),
 		CASE(inline_size__none__everything_from_buffers),

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_page.h"
@@ -139,7 +140,7 @@ static void turn(void)
 	(void)nanosleep(&us, NULL);
 }
 
-/** @return true: all are connected, and hear the group */
+/** @return true: all are connected, also for bulk where the device can, and hear the group */
 static bool settled(void)
 {
 	for (uint32_t i = 0; i < NODES; i++) {
@@ -148,7 +149,8 @@ static bool settled(void)
 			return false;
 		}
 		for (uint32_t k = 0; k < t->n_peers; k++) {
-			if (!t->peer[k].in_group) {
+			if (!t->peer[k].in_group ||
+				(t->face.bulk && cn_rdma_bulk_of(t->peer[k].link) == NULL)) {
 				return false;
 			}
 		}
@@ -169,6 +171,15 @@ static void set_peers(uint32_t node, uint32_t n)
 	assert_int_equal(bed_ops->peers_set(bed[node - 1].t, p, n), 0);
 }
 
+static void send_direct(uint32_t from)
+{
+	struct cn_burst b = {.n = 1, .n_to = 2, .to = {from % NODES + 1, (from + 1) % NODES + 1}};
+
+	b.frame[0] = bed_direct(from, 900, 1);
+	(void)bed_ops->tx_direct(bed[from - 1].t, &b); /* a peer may be away */
+	cn_pool_put(bed[from - 1].pool, b.frame[0]);
+}
+
 static void threads__everything_fails_in_turn__all_connected_again(void **state)
 {
 	time_t until = time(NULL) + SECONDS;
@@ -185,12 +196,17 @@ static void threads__everything_fails_in_turn__all_connected_again(void **state)
 		} else if (k % 4 == 1) {
 			set_peers(1, NODES - 1);
 			set_peers(1, NODES);
+		} else if (k % 8 == 2 && t->face.bulk) {
+			cn_rdma_link_fail(t, cn_rdma_bulk_of(t->peer[0].link));
 		} else {
 			cn_rdma_link_fail(t, t->peer[k % 2].link);
 		}
 		do {
 			assert_true(time(NULL) < until);
 			assert_int_equal(bed_send(k % NODES + 1, CN_TO_ALL, 900, 1), 1);
+			for (uint32_t i = 1; i <= NODES; i++) {
+				send_direct(i);
+			}
 			turn();
 		} while (!settled());
 	}

@@ -202,6 +202,14 @@
 	X(gcm_salt_fixed, "a node derives the same AES-GCM key in each run") \
 	X(gcm_survives_restore, "a node that notices a restore keeps its AES-GCM keys") \
 	X(gcm_unacknowledged, "a node seals with an AES-GCM key that its peer may lack") \
+	X(rdma_disconnect_is_crash, "the disconnect of a peer with a watcher counts as its end") \
+	X(rdma_failure_suspects, "a failed connection raises a suspicion beside a detector") \
+	X(rdma_attempt_unbounded, "an attempt to connect waits for a lost answer for ever") \
+	X(rdma_removed_link_kept, "the poll thread only forgets a removed node's connection") \
+	X(rdma_handshake_unbounded, "a bulk handshake waits for a lost word for ever") \
+	X(rdma_bulk_outlives_main, "a bulk connection stays when its main one ends") \
+	X(rdma_closes_undrained, "a queue pair is closed before its last receive") \
+	X(rdma_own_queue_lost, "the buffers of a closed receive queue are not taken back") \
 	X(rows_whole, "a large cluster's heartbeats list every node") \
 	X(heartbeats_unpaced, "a large cluster sends news as often as a small one") \
 	X(admits_singly, "a large cluster forms a ring for each node that starts") \

@@ -83,6 +83,18 @@ sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutan
   dependencies: [dep_knet, dep_sim_check])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
+if dep_verbs.found()
+  rdma_wrap = []
+  foreach name : ['calloc', 'cn_rdma_note_put', 'cn_rdma_note_take', 'cn_rdma_states_manage',
+    'cn_rdma_states_poll']
+    rdma_wrap += '-Wl,--wrap=' + name
+  endforeach
+  test('sim_rdma', executable('sim_rdma', 'rdma/rdma_cover.c', 'rdma/rdma_faults.c',
+      'rdma/rdma_world.c', 'rdma/sim_rdma.c', 'mutants.c', 'seeds.c', link_args: rdma_wrap,
+      dependencies: [dep_rdma_bed, dep_sim_check]),
+    env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
+endif
+
 simfs_lib = static_library('simfs', 'disk_log/simfs.c', 'disk_log/simfs_damage.c',
   include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)

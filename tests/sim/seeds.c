@@ -14,7 +14,7 @@
 
 /** Seeds with --full, or CORONET_TEST_FULL=1, unless the program has its own number. */
 #define SEEDS_FULL 10000u
-#define MARKS_MAX  64u
+#define MARKS_MAX  160u
 /** With CORONET_TEST_QUICK=1, only one in so many of the short form's seeds runs. */
 #define QUICK_STEP 5u
 /** The ceiling on runs with known violations: so many, and one more for so many seeds. */

@@ -33,7 +33,7 @@ PLAYS = {"G": "sim_scale", "H": "sim_hot", "T": "sim_token_loss"}
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
-          "C": "sim_mirror", "W": "load/sim_load"}
+          "C": "sim_mirror", "W": "load/sim_load", "U": "sim_rdma"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
 BEDS = ("tests/unit/durable", "tests/unit/cpg")
 
@@ -496,6 +496,14 @@ MUTANTS = {
     "stall_not_probed": "M1",
     "loss_shrinks_frames": "M3",
     "mtu_never_grows": "M3",
+    "rdma_disconnect_is_crash": "U4",
+    "rdma_failure_suspects": "U4",
+    "rdma_attempt_unbounded": "U1",
+    "rdma_removed_link_kept": "U1",
+    "rdma_handshake_unbounded": "U2",
+    "rdma_bulk_outlives_main": "U3",
+    "rdma_closes_undrained": "U3",
+    "rdma_own_queue_lost": "U3",
     "last_fragment_stays": "K1",
     "link_copies_pass": "K2",
     "one_ping_downs_link": "K3",
@@ -538,7 +546,7 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", "tests/sim/sim_hot",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load",
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", "tests/sim/sim_rdma",
              *sorted({program_of(play) for play in MUTANTS.values() if play[0].islower()})]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)

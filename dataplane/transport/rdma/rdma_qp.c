@@ -11,6 +11,7 @@
 #include "dataplane/transport/rdma/rdma_port.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
+#include "rings/base/mutant.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -256,7 +257,8 @@ cn_ns cn_rdma_qp_keep(struct cn_rdma_cm *m, cn_ns now)
 		if (l == NULL || l->stage != CN_RDMA_DRAINING) {
 			continue;
 		}
-		if (waits && !l->drained && l->deadline > now) {
+		if (waits && !l->drained && l->deadline > now &&
+			!CN_MUTANT(rdma_closes_undrained)) {
 			at = cn_ns_min(at, l->deadline);
 			continue;
 		}

@@ -362,7 +362,10 @@ static struct ibv_qp *qp_open(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 	while (i < QPS && fabric_qps[i] != NULL) {
 		i++;
 	}
-	cn_assert(i < QPS);
+	if (i == QPS) {
+		errno = ENOMEM;
+		return NULL;
+	}
 	q = fabric_make(sizeof *q);
 	q->qp.qp_num = FIRST + i;
 	q->qp.qp_type = a->qp_type;
@@ -456,7 +459,8 @@ void fabric_join_qps(uint32_t qpn, uint32_t other)
 	struct fake_qp *b = fabric_find_qp(other);
 
 	cn_assert(a != NULL && b != NULL);
-	cn_assert(a->srq->n != 0 && b->srq->n != 0); /* either may send at once */
+	/* Either may send at once, and a message that finds no buffer ends the connection. */
+	cn_assert((a->srq->n != 0 || a->srq->refused) && (b->srq->n != 0 || b->srq->refused));
 	a->state = IBV_QPS_RTS;
 	a->peer_qpn = other;
 	b->state = IBV_QPS_RTS;

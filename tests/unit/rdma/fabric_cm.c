@@ -267,8 +267,18 @@ static int connect_id(struct rdma_cm_id *i, struct rdma_conn_param *p)
 		return -1;
 	}
 	id->qpn = p->qp_num;
+	fabric_find_qp(id->qpn)->asker = id;
 	request(id, p->private_data, p->private_data_len);
 	return 0;
+}
+
+/** iWARP joins two queue pairs only if neither has failed or been closed meanwhile. */
+static bool can_join(const struct fake_id *id)
+{
+	const struct fake_qp *theirs = fabric_find_qp(id->peer->qpn);
+
+	return theirs != NULL && theirs->asker == id->peer && theirs->state == IBV_QPS_INIT &&
+	       fabric_find_qp(id->qpn)->state == IBV_QPS_INIT;
 }
 
 static int accept_id(struct rdma_cm_id *i, struct rdma_conn_param *p)
@@ -279,6 +289,10 @@ static int accept_id(struct rdma_cm_id *i, struct rdma_conn_param *p)
 		return -1;
 	}
 	id->qpn = p->qp_num;
+	if (id->peer != NULL && fabric.iwarp && !can_join(id)) {
+		errno = ECONNRESET;
+		return -1;
+	}
 	if (id->peer != NULL && !fabric.silent[id->host]) {
 		event(id->peer,
 			fabric.iwarp ? RDMA_CM_EVENT_ESTABLISHED : RDMA_CM_EVENT_CONNECT_RESPONSE,
@@ -384,6 +398,20 @@ void fabric_request(uint32_t from, uint32_t to, const void *data, uint8_t len)
 
 	id = (struct fake_id){.channel = &nobody, .host = from, .to = to};
 	request(&id, data, len);
+}
+
+void fabric_cm_event(struct rdma_cm_id *id, enum rdma_cm_event_type type)
+{
+	event(CN_CONTAINER_OF(id, struct fake_id, id), type, NULL, 0);
+}
+
+void fabric_cm_forget(struct fake_id *id)
+{
+	if (id->peer != NULL) {
+		id->peer->peer = NULL;
+		id->peer = NULL;
+	}
+	(void)id_destroy(&id->id);
 }
 
 void fabric_removed(uint32_t host)

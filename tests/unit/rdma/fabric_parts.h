@@ -36,6 +36,7 @@ struct fake_srq {
 	struct ibv_srq srq;
 	uint32_t cap;
 	uint32_t n;
+	bool refused; /**< a post to it was told to fail */
 	uint64_t id[RECVS];
 	struct ibv_sge sge[RECVS];
 };
@@ -70,6 +71,7 @@ struct fake_qp {
 	enum ibv_qp_state state;
 	uint32_t peer_host;
 	uint32_t peer_qpn;
+	const struct fake_id *asker; /**< the identifier that has sent a request for it */
 	bool in_group;
 	bool blocks_own; /**< its multicasts do not return to it */
 	uint16_t pkey_index;
@@ -121,7 +123,7 @@ struct host {
 	struct fake_id *listener;
 	uint32_t n_async;
 	uint32_t n_unacked; /**< events that were taken and not acknowledged */
-	struct ibv_async_event async[64];
+	struct ibv_async_event async[EVENTS];
 };
 
 extern struct host fabric_hosts[FABRIC_HOSTS];
@@ -149,6 +151,10 @@ bool fabric_fails(enum fabric_call call);
 /** Opens and closes a counted object. */
 void *fabric_make(size_t size);
 void fabric_drop(void *p);
+/** An event without data for an identifier. */
+void fabric_cm_event(struct rdma_cm_id *id, enum rdma_cm_event_type type);
+/** Destroys the identifier of a request as if that had never arrived. */
+void fabric_cm_forget(struct fake_id *id);
 /** Enters the functions for connections into the table. */
 void fabric_cm_fill(struct cn_verbs *v);
 

@@ -195,8 +195,9 @@ static bool send_connected(struct fake_qp *q, const struct packet *p)
 {
 	struct fake_qp *to = fabric_find_qp(q->peer_qpn);
 
-	if (to == NULL || !receives(to) || fabric.cut[q->host] || fabric.cut[to->host] ||
-		!path_carries(q, to, p->len)) {
+	/* A queue pair that is joined to another one expects other sequence numbers. */
+	if (to == NULL || !receives(to) || to->peer_qpn != q->qp.qp_num || fabric.cut[q->host] ||
+		fabric.cut[to->host] || !path_carries(q, to, p->len)) {
 		fabric_fail_qp(q, IBV_WC_RETRY_EXC_ERR);
 		return false;
 	}
@@ -317,6 +318,7 @@ static int do_recv(struct ibv_srq *srq, struct ibv_recv_wr *wr, struct ibv_recv_
 
 	for (; wr != NULL; wr = wr->next) {
 		if (fabric_fails(FABRIC_RECV)) {
+			s->refused = true;
 			*bad = wr;
 			return errno;
 		}

@@ -172,7 +172,7 @@ def container(g, build, device):
     expect(re.search("^ok +hugepages", found, re.M)
            and not re.search(f"{FATAL}|this process|through the kernel", found, re.M), found)
     expect(RUNS in log and "KiB of hugepages" in log and not re.search(
-        "not locked|not allowed|through the kernel|no AF_XDP", log), log)
+        "not locked|not allowed|through the kernel|no AF_XDP|EAL:", log), log)
 
 
 def main():

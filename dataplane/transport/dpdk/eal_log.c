@@ -58,7 +58,8 @@ static ssize_t write_stream(void *cookie, const char *text, size_t len)
 		n--;
 	}
 	message[n] = '\0';
-	if (!muted) {
+	/* DPDK opens that file even if no port needs it. If one does, card_access.c says more. */
+	if (!muted && strstr(message, "Cannot open VFIO container") == NULL) {
 		store(message);
 	}
 	return (ssize_t)len;

@@ -145,6 +145,7 @@ def forbidden(args):
     """Root lacks a capability, as in a container. The doctor names it, and promises no AF_XDP."""
     with pair(args, xdp(args)) as run:
         for lacks, cause in (("-bpf,-sys_admin", "CAP_BPF"), ("-net_raw", "CAP_NET_RAW"),
+                             ("-perfmon,-sys_admin", "CAP_PERFMON"),
                              ("-net_admin", "IPsec policies .* CAP_NET_ADMIN")):
             said = doctor(run, ["setpriv", f"--bounding-set={lacks}"])
             expect(re.search(f"^FIX .*{cause}", said, re.M), said)

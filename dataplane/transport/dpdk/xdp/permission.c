@@ -15,7 +15,10 @@
 
 int cn_xdp_permission_probe(void)
 {
+	/* Like the real program it compares pointers to its stack, for which it needs CAP_PERFMON.
+	 */
 	static const struct bpf_insn pass[] = {
+		{.code = BPF_JMP | BPF_JGT | BPF_X, .dst_reg = BPF_REG_10, .src_reg = BPF_REG_10},
 		{.code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_0, .imm = XDP_PASS},
 		{.code = BPF_JMP | BPF_EXIT}};
 	union bpf_attr attr;
@@ -45,8 +48,8 @@ void cn_xdp_permission_explain(int rc, char *why, size_t cap)
 		return;
 	}
 	(void)snprintf(why, cap, "the XDP program cannot be loaded (%s): %s", strerrordesc_np(-rc),
-		rc == -EPERM || rc == -EACCES ? "it needs CAP_BPF and CAP_NET_ADMIN on the host, "
-						"and no filter against bpf()"
+		rc == -EPERM || rc == -EACCES ? "it needs CAP_BPF, CAP_PERFMON and CAP_NET_ADMIN "
+						"on the host, and no filter against bpf()"
 					      : "it needs Linux 5.9 with CONFIG_BPF_SYSCALL, and "
 						"no filter against bpf()");
 }

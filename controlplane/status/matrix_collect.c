@@ -162,7 +162,10 @@ static uint32_t quorum_flags(const struct cn_snapshot *snap, uint32_t idx)
 	if (idx != snap->me) {
 		return node->rival && node->fresh ? CN_STATUS_PEER_RIVAL : 0;
 	}
-	return node->head.reports_quorum && node->head.suspended ? CN_STATUS_PEER_YIELDS : 0;
+	/* A new daemon yields until it merges, which says nothing against the network. */
+	return node->head.reports_quorum && node->head.suspended && !snap->stays_alone
+		       ? CN_STATUS_PEER_YIELDS
+		       : 0;
 }
 
 /** No digest covers the patience, which also depends on the daemon's name. */

@@ -62,6 +62,7 @@ void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot
 	ret->interval_ns = d->conf.interval_ns;
 	ret->silence_ns = d->silence_ns;
 	ret->paused_at = d->paused_at;
+	ret->stays_alone = d->rejoin.awaited;
 	ret->n = d->n;
 	ret->me = d->me;
 	for (uint32_t i = 0; i < d->n; i++) {

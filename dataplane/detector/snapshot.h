@@ -46,6 +46,7 @@ struct cn_snapshot {
 	cn_ns at;
 	cn_ns interval_ns, silence_ns; /**< between heartbeats; until a node is lost */
 	cn_ns paused_at;               /**< when this node's last long pause ended; 0: never */
+	bool stays_alone;              /**< this daemon is new, and waits for the link delay */
 	uint32_t n;
 	uint32_t me;                                /**< index of this node */
 	struct cn_snapshot_node node[CN_NODES_MAX]; /**< [n] by ascending id */

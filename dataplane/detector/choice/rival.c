@@ -117,7 +117,8 @@ static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
  * predecessor. Unless it yielded, they would have to give their quorum up. */
 static bool may_yield(const struct cn_detector *d)
 {
-	return d->rule.may_split || (d->rejoin.is_new && !CN_MUTANT(heavy_newcomer_claims));
+	return d->rule.may_split ||
+	       (d->rejoin.is_new && d->rule.quorate && !CN_MUTANT(heavy_newcomer_claims));
 }
 
 /** @return true if we yield */

@@ -261,6 +261,22 @@ static void play_slow_merge_after_pause(struct cn_untidy *u)
 	}
 }
 
+/** Node 3 starts, and hears the others, who do not hear it. It has no votes to yield. If it stayed
+ * suspended, an operator could not give it quorum by lowering its expected votes. */
+static void play_unheard_newcomer(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 3 * o->patience);
+	cn_untidy_lose(u, NODE_3, NODE_2, 100, 3 * o->patience);
+	cn_untidy_kill(u, NODE_3, o->patience * 3 / 2);
+	pass(u, o->patience * 5 / 2);
+	if (detector(u, NODE_3)->node[NODE_3].head.suspended) {
+		cn_check_fail(
+			&u->sim->check, "Q6", CN_TRACE_NONE, "node 3 yields without a quorum");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -293,6 +309,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, patient),
 	CN_PLAY(slow_merge_after_pause, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(slow_merge_after_pause, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(unheard_newcomer, 3, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

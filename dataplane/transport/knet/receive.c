@@ -333,6 +333,13 @@ static struct cn_frame *take_data(struct cn_knet *k, struct cn_knet_in *in, stru
 	return f;
 }
 
+/** A watcher's probe may be a recording, so it must not switch this node to its next key. */
+static bool is_watcher_probe(const struct cn_knet_packet *packet)
+{
+	return packet->type == CN_KNET_DATA && packet->has_trailer &&
+	       packet->trailer.counter == CN_REPLAY_PROBE;
+}
+
 uint32_t cn_knet_rx(
 	struct cn_knet *k, struct cn_knet_in *in, uint32_t n, struct cn_frame **ret, cn_ns now)
 {
@@ -354,7 +361,9 @@ uint32_t cn_knet_rx(
 		if (p == NULL || !is_fresh(k, p, &packet, now)) {
 			continue;
 		}
-		cn_keyring_confirm(k->keyring);
+		if (!is_watcher_probe(&packet)) {
+			cn_keyring_confirm(k->keyring);
+		}
 		if (packet.type != CN_KNET_DATA) {
 			cn_knet_offer_receive(k, p, &packet, now);
 			cn_knet_ping_receive(k, p, &packet, now);

@@ -6,6 +6,7 @@
  */
 #include "dataplane/transport/crypto/keyring.h"
 #include "dataplane/transport/knet/endpoint.h"
+#include "dataplane/transport/knet/notice.h"
 #include "dataplane/transport/knet/state.h"
 #include "tests/unit/knet/frames.h"
 
@@ -137,6 +138,23 @@ static void knet_rx__recording_under_a_key_that_returns__no_switch_until_news(vo
 	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_INSTALLED);
 	assert_int_equal(deliver(sealed_frame(100)), 1);
 	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_SWITCHED);
+}
+
+static void knet_rx__recorded_probe_under_a_key_that_returns__no_switch(void **state)
+{
+	const struct cn_knet_notice_sender from = {.node = 2,
+		.key = nodes[2].keys.send,
+		.epoch = cn_keyring_epoch(&nodes[2].keys),
+		.is_probe = true};
+	const uint8_t message[20] = {0};
+	struct datagram probe = {.to = 1};
+
+	(void)state;
+	probe.len = cn_knet_notice_seal(&from, message, sizeof message, probe.bytes);
+	change_key(1, key_of(CN_CIPHER_NONE, 'b'));
+	assert_null(cn_keyring_install(&nodes[1].keys, key_of(CN_CIPHER_NONE, 'a')));
+	assert_int_equal(deliver(probe), 1);
+	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_INSTALLED);
 }
 
 /* A clear packet of whole blocks passes the next key's tag, and one in 255 its padding too. */
@@ -357,6 +375,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(knet_rx__recording_under_a_key_that_returns__no_switch_until_news),
+		TEST(knet_rx__recorded_probe_under_a_key_that_returns__no_switch),
 		TEST(knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used),
 		TEST(knet_rx__sender_restored_with_its_clock__recording_refused),
 		TEST(knet_rx__sender_restored_but_not_its_clock__recording_refused),

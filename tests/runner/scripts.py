@@ -18,6 +18,8 @@ FOLDERS = {"sim": When.NOW_NICE, "spin": When.SPARE, "integration": When.POOL,
 OTHER_SUITE = {
     "sim/test_mutants.py": "mutants",
     "sim/test_swarm.py": "swarm",
+    "integration/dpdk/test_dpdk_guest.py": "eal",
+    "integration/dpdk/test_eal_args.py": "eal",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
     "integration/replicas/test_replica_room.py": "large",

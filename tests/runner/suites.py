@@ -274,6 +274,8 @@ STAGES = ((
           CLUSTER, meson_suite("integration")),
     Suite("replicas", "ci", "the order book and the block store through faults; Python clients",
           (*CLUSTER, "python", "balancer"), packages_full=("java",)),
+    Suite("eal", "ci", "a node in an application's DPDK, and dpdk.eal_args; on hugepages too",
+          CLUSTER),
     Suite("shipped", "ci", "a ring and replicas, built with the options of the Debian packages",
           (*CLUSTER, "shipped"), run_shipped),
     Suite("vm", "ci", "RDMA over soft RoCE, and the limits of a process, in a QEMU guest",
@@ -341,7 +343,7 @@ SUITES = {suite.name: suite for stage in STAGES for suite in stage}
 
 def needs_hugepages(session, suite):
     """Whether the suite runs scripts of which some parts need hugepages."""
-    return suite.name in ("replicas", "dpdk") or (suite.name == "asan" and session.full)
+    return suite.name in ("replicas", "eal") or (suite.name == "asan" and session.full)
 
 
 def start_stage(session, selected):

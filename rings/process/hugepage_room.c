@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define SIZES_DIR   "/sys/kernel/mm/hugepages"
@@ -125,7 +126,12 @@ static bool group_allows(
 /** Only a lack of pages counts as a refusal, since other errors say nothing about DPDK's way. */
 static bool kernel_grants(uint64_t page_kib, uint64_t bytes)
 {
+	struct rlimit file_size;
 	unsigned shift = (unsigned)__builtin_ctzll(page_kib) + 10;
+
+	if (getrlimit(RLIMIT_FSIZE, &file_size) != 0 || file_size.rlim_cur < bytes) {
+		return true; /* the probe would die of SIGXFSZ */
+	}
 	int fd = memfd_create("coronet-probe", MFD_CLOEXEC | MFD_HUGETLB | shift << MFD_HUGE_SHIFT);
 
 	if (fd < 0) {
@@ -137,7 +143,8 @@ static bool kernel_grants(uint64_t page_kib, uint64_t bytes)
 	return !refused;
 }
 
-static bool may_take(const char *root, uint64_t page_kib, uint64_t n, struct cn_hugepage_room *room)
+static bool may_take(const char *root, bool may_probe, uint64_t page_kib, uint64_t n,
+	struct cn_hugepage_room *room)
 {
 	uint64_t bytes = n * page_kib * 1024;
 	struct cn_cgroup g;
@@ -149,7 +156,7 @@ static bool may_take(const char *root, uint64_t page_kib, uint64_t n, struct cn_
 			return false;
 		}
 	}
-	if (root[0] == '\0' && !kernel_grants(page_kib, bytes)) {
+	if (may_probe && !kernel_grants(page_kib, bytes)) {
 		(void)snprintf(room->refusal, sizeof room->refusal,
 			"the kernel refuses this process %" PRIu64 " MiB in pages of %s: raise the "
 			"hugepages of its container or pod, and check its cpuset.mems",
@@ -159,7 +166,7 @@ static bool may_take(const char *root, uint64_t page_kib, uint64_t n, struct cn_
 	return true;
 }
 
-bool cn_hugepage_room(const char *root, uint64_t mib, struct cn_hugepage_room *ret)
+bool cn_hugepage_room(const char *root, uint64_t mib, bool may_probe, struct cn_hugepage_room *ret)
 {
 	struct pool pools[SIZES_MAX];
 	size_t n_pools = read_pools(root, pools);
@@ -181,7 +188,7 @@ bool cn_hugepage_room(const char *root, uint64_t mib, struct cn_hugepage_room *r
 		smaller_kib -= p->n_free * p->page_kib;
 		n += n < p->n_free && wanted_kib - n * p->page_kib > smaller_kib;
 		wanted_kib -= CN_MIN(wanted_kib, n * p->page_kib);
-		if (n != 0 && !may_take(root, p->page_kib, n, ret)) {
+		if (n != 0 && !may_take(root, may_probe, p->page_kib, n, ret)) {
 			return false;
 		}
 	}

@@ -19,13 +19,14 @@ struct cn_hugepage_room {
 };
 
 /**
- * Chooses sizes of pages as DPDK does, and compares each with the limits. On a host it then takes
- * the pages for a moment, because a container cannot see the limits of the groups above its own.
+ * Chooses sizes of pages as DPDK does, and compares each with the limits.
  *
- * @param root where proc and sys are: "" on a host
+ * @param root      where proc and sys are: "" on a host
+ * @param may_probe take the pages for a moment, as a start would for good. Only that shows the
+ *                  limits of the groups above a container's own, which it cannot see
  * @return true if the process can have `mib` MiB
  * @role any
  */
-bool cn_hugepage_room(const char *root, uint64_t mib, struct cn_hugepage_room *ret);
+bool cn_hugepage_room(const char *root, uint64_t mib, bool may_probe, struct cn_hugepage_room *ret);
 
 #endif

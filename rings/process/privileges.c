@@ -2,6 +2,8 @@
 /* What this process may do; see privileges.h. */
 #include "rings/process/privileges.h"
 
+#include "rings/base/bits.h"
+
 #include <errno.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -63,8 +65,8 @@ bool cn_privileges_allow_cpu(uint32_t cpu)
 	return true;
 }
 
-/* The probe is the best nice value. A real-time priority could also be refused for the budget of
- * a control group, which the daemon would leave. */
+/* A real-time priority could also be refused for the budget of a control group, which the daemon
+ * would leave. So the probe is a better nice value, which under a limit of 0 needs CAP_SYS_NICE. */
 bool cn_privileges_allow_realtime(void)
 {
 	struct rlimit limit;
@@ -74,9 +76,12 @@ bool cn_privileges_allow_realtime(void)
 		limit.rlim_cur >= (rlim_t)sched_get_priority_max(SCHED_RR)) {
 		return true;
 	}
-	if (setpriority(PRIO_PROCESS, 0, BEST_NICE) != 0) {
-		return false;
-	}
-	(void)setpriority(PRIO_PROCESS, 0, nice); /* a worse value is always allowed */
-	return true;
+	(void)getrlimit(RLIMIT_NICE, &limit); /* cannot fail */
+	(void)setrlimit(RLIMIT_NICE, &(struct rlimit){.rlim_max = limit.rlim_max});
+	(void)setpriority(
+		PRIO_PROCESS, 0, CN_MAX(nice, BEST_NICE + 1)); /* worse is always allowed */
+	bool is_allowed = setpriority(PRIO_PROCESS, 0, BEST_NICE) == 0;
+	(void)setrlimit(RLIMIT_NICE, &limit); /* as before */
+	(void)setpriority(PRIO_PROCESS, 0, nice);
+	return is_allowed;
 }

@@ -28,6 +28,7 @@ struct cn_doctor_process {
 	bool locks_itself;   /**< it has no limit of locked memory, so that none is paged out */
 	bool lacks_realtime; /**< it may not have that priority */
 	bool is_root;
+	bool may_probe; /**< it may take hugepages for a moment */
 };
 
 /** How the kernel limits the buffers of the daemon's sockets. */

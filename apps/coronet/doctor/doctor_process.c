@@ -2,17 +2,36 @@
 /* The checks of the limits of a process; see doctor_process.h. */
 #include "apps/coronet/doctor/doctor_process.h"
 
+#include "controlplane/config/rt_budget.h"
 #include "dataplane/transport/dpdk/card_access.h"
+#include "ipc-shm/proto/attach.h"
 #include "rings/process/cgroup.h"
 #include "rings/process/privileges.h"
 
-#include <inttypes.h>
+#include <sys/socket.h>
 #include <unistd.h>
+
+static bool daemon_runs(void)
+{
+	struct cn_attach_addr addr;
+
+	if (cn_attach_addr_of(cn_attach_dir(), CN_ATTACH_STATUS_SOCKET, &addr) != 0) {
+		return false;
+	}
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	bool answers = connect(fd, (const struct sockaddr *)&addr.un, addr.len) == 0;
+	cn_attach_close(&fd, 1);
+	cn_attach_close(&addr.dirfd, 1);
+	return answers;
+}
 
 void cn_doctor_process_probe(struct cn_doctor_patient *p)
 {
 	p->process.locks_itself = cn_privileges_raise_memlock();
 	p->process.lockable = cn_privileges_lockable();
+	/* Beside a running daemon the probe could use up the limit of a group that is in service.
+	 */
+	p->process.may_probe = !daemon_runs();
 	p->process.is_root = geteuid() == 0;
 	p->process.lacks_realtime = !cn_privileges_allow_realtime();
 	for (uint32_t i = 0; i < p->n_cores; i++) {
@@ -22,10 +41,25 @@ void cn_doctor_process_probe(struct cn_doctor_patient *p)
 	}
 }
 
+/** As in the start: a thread that never sleeps gets that priority only on a CPU of its own, and
+ * without a budget. */
+static bool asks_for_realtime(const struct cn_doctor_patient *p)
+{
+	struct cn_rt_budget budget;
+
+	for (const struct cn_doctor_core *c = p->core; c < p->core + p->n_cores; c++) {
+		if (c->spins && (!p->exclusive || c->cpu < 0 ||
+					cn_rt_budget_is_limited(p->root, &budget))) {
+			return false;
+		}
+	}
+	return p->sched_rr;
+}
+
 /** A user who checks a file for root's daemon has nothing to change. */
 static void check_priority(struct cn_doctor *x)
 {
-	if (x->p->sched_rr && x->p->process.lacks_realtime) {
+	if (asks_for_realtime(x->p) && x->p->process.lacks_realtime) {
 		cn_doctor_say(x, !x->p->process.is_root,
 			"real-time: this process may not have that priority, so a loaded host may "
 			"delay "
@@ -33,15 +67,17 @@ static void check_priority(struct cn_doctor *x)
 	}
 }
 
+/** A CPU quota does not apply to real-time threads. */
 static void check_quota(struct cn_doctor *x)
 {
+	bool is_realtime = asks_for_realtime(x->p) && !x->p->process.lacks_realtime;
 	uint32_t n_spinning = 0;
 	char why[CN_CGROUP_WHY_MAX];
 
 	for (uint32_t i = 0; i < x->p->n_cores; i++) {
 		n_spinning += x->p->core[i].spins;
 	}
-	if (cn_cgroup_throttles(x->p->root, n_spinning, why, sizeof why)) {
+	if (!is_realtime && cn_cgroup_throttles(x->p->root, n_spinning, why, sizeof why)) {
 		cn_doctor_say(x, false, "CPU quota: %s", why);
 	}
 }

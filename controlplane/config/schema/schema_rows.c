@@ -568,8 +568,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"from normal pages. At start the log line `frames:` says how much DPDK "
 			"needs."},
 	{"dpdk.hugepages", WORD("auto|yes|no"), RESTART, CONF(dpdk.hugepages), .deflt = "auto",
-		.help = "`auto`: use them if the host has reserved enough, otherwise normal pages, "
-			"with a warning. Real devices need hugepages."},
+		.help = "`auto`: use them if the process can have enough, otherwise normal pages, "
+			"with a warning. A card without an IOMMU needs hugepages."},
 	{"dpdk.fallback", WORD("none|udp"), RESTART, CONF(dpdk.fallback), .deflt = "none",
 		.help = "What to do if DPDK or the port cannot be used. `none`: exit with the "
 			"reason. `udp`: use the kernel's UDP in the same form, with a warning."},

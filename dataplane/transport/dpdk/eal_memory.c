@@ -25,9 +25,12 @@ int cn_eal_memory_choose(
 	struct cn_hugepage_room room = {0};
 
 	*hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO &&
-		     cn_hugepage_room("", conf->memory_mib, &room);
+		     cn_hugepage_room("", conf->memory_mib, true, &room);
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_NO) {
 		(void)snprintf(lack, sizeof lack, "dpdk.hugepages is no");
+	} else if (*hugepages) {
+		(void)snprintf(
+			lack, sizeof lack, "DPDK has started without them: restart the process");
 	} else if (room.refusal[0] != '\0') {
 		(void)snprintf(lack, sizeof lack, "%s", room.refusal);
 	} else {
@@ -71,6 +74,9 @@ void cn_eal_memory_explain(const struct cn_dpdk_conf *conf, char *errbuf, uint32
 	char why[TEXT_LEN];
 	char error[TEXT_LEN];
 
+	if (cn_eal_is_guest()) {
+		return; /* the memory and its limits are the application's */
+	}
 	cn_eal_device_list(conf, &devices);
 	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {
 		const char *address = cn_sysfs_pci_dir(d->name, dir);

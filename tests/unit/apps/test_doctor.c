@@ -391,6 +391,23 @@ static void cn_doctor_examine__little_locked_memory__found_where_a_device_pins_i
 	assert_non_null(strstr(said, "LimitMEMLOCK=infinity"));
 }
 
+static void cn_doctor_examine__priority_and_quota__judged_as_the_start_would(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	p.sched_rr = p.process.is_root = p.process.lacks_realtime = true;
+	assert_int_equal(examine(&p), 0);
+	p.exclusive = true;
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "CAP_SYS_NICE"));
+	put("/proc/self/cgroup", "0::/");
+	put("/sys/fs/cgroup/cpu.max", "100000 100000");
+	assert_int_equal(examine(&p), 2);
+	p.process.lacks_realtime = false;
+	assert_int_equal(examine(&p), 0);
+}
+
 #define MLX5 "/sys/class/infiniband/mlx5_1"
 
 static struct cn_conf_rdma rdma_conf;
@@ -675,6 +692,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
 		ON_A_HOST(cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it),
+		ON_A_HOST(cn_doctor_examine__priority_and_quota__judged_as_the_start_would),
 		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address),
 		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),

@@ -124,7 +124,7 @@ static void expect_hugepages(uint64_t mib, const char *refusal)
 {
 	struct cn_hugepage_room room;
 
-	assert_int_equal(cn_hugepage_room(root, mib, &room), refusal == NULL);
+	assert_int_equal(cn_hugepage_room(root, mib, false, &room), refusal == NULL);
 	assert_non_null(strstr(room.refusal, refusal != NULL ? refusal : ""));
 }
 

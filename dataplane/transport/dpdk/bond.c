@@ -4,6 +4,7 @@
 
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/filter.h"
 
@@ -107,6 +108,7 @@ static bool list_members(struct cn_dpdk_port *p)
 	for (; p->n_cards < (uint32_t)n; p->n_cards++) {
 		struct cn_card *card = &p->card[p->n_cards];
 		card->id = ids[p->n_cards];
+		cn_eal_guest_borrow_member(card->id);
 		(void)rte_eth_dev_get_name_by_port(card->id, card->name); /* the port is valid */
 	}
 	for (uint32_t i = 0; i < p->n_cards; i++) {

@@ -2,8 +2,10 @@
 /* The node's ports in the application's DPDK; see eal_guest.h. */
 #include "dataplane/transport/dpdk/eal_guest.h"
 
+#include "dataplane/transport/dpdk/bond_args.h"
 #include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/eal_device.h"
+#include "rings/base/assert.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -24,6 +26,7 @@ struct taken {
 	bool is_borrowed;
 	bool is_ring; /**< net_ring, which passes buffers on and copies nothing */
 	/* How a borrowed port was set. */
+	struct rte_ether_addr mac;
 	uint16_t mtu;
 	bool is_promiscuous;
 	bool is_allmulticast;
@@ -34,6 +37,8 @@ static struct {
 	struct cn_eal_devices devices;
 	uint32_t n_taken; /**< the first so many of those */
 	struct taken taken[CN_EAL_DEVICES_MAX];
+	uint32_t n_members;
+	struct taken members[CN_DPDK_PORTS * CN_BOND_MEMBERS]; /**< of the application's bonds */
 	const char *unused_arguments;
 	bool lends_buffers;
 	bool was_used; /**< a port has been set up; until then the borrowed ones are untouched */
@@ -121,6 +126,21 @@ static const char *objection(
 	return NULL;
 }
 
+/** Notes how a port of the application's is set, for restore(). */
+static void remember(uint16_t id, struct taken *ret)
+{
+	struct rte_eth_dev_info info;
+
+	*ret = (struct taken){.id = id,
+		.is_borrowed = true,
+		.is_ring = rte_eth_dev_info_get(id, &info) == 0 &&
+			   strcmp(info.driver_name, "net_ring") == 0,
+		.is_promiscuous = rte_eth_promiscuous_get(id) == 1,
+		.is_allmulticast = rte_eth_allmulticast_get(id) == 1};
+	(void)rte_eth_dev_get_mtu(id, &ret->mtu); /* the port is valid */
+	(void)rte_eth_macaddr_get(id, &ret->mac);
+}
+
 static int borrow(const struct cn_eal_device *d, const char *written, uint16_t id, char *errbuf,
 	uint32_t errlen)
 {
@@ -139,12 +159,7 @@ static int borrow(const struct cn_eal_device *d, const char *written, uint16_t i
 			d->name, id, why);
 		return -EBUSY;
 	}
-	*t = (struct taken){.id = id,
-		.is_borrowed = true,
-		.is_ring = strcmp(info.driver_name, "net_ring") == 0,
-		.is_promiscuous = rte_eth_promiscuous_get(id) == 1,
-		.is_allmulticast = rte_eth_allmulticast_get(id) == 1};
-	(void)rte_eth_dev_get_mtu(id, &t->mtu); /* the port is valid */
+	remember(id, t);
 	if (strcmp(d->bus, "vdev") != 0 && has_other_arguments(written, &info)) {
 		guest.unused_arguments = d->name;
 	}
@@ -205,6 +220,12 @@ int cn_eal_guest_join(
 	return 0;
 }
 
+void cn_eal_guest_borrow_member(uint16_t id)
+{
+	cn_assert(guest.n_members < CN_ARRAY_LEN(guest.members));
+	remember(id, &guest.members[guest.n_members++]);
+}
+
 /** A ring that loops back still has the node's last packets, which nobody else should get. */
 static void drain(uint16_t id)
 {
@@ -251,6 +272,7 @@ static void restore(const struct taken *t, struct rte_mempool *pool)
 {
 	struct rte_eth_conf conf = {.rxmode.mtu = t->mtu};
 	struct rte_flow_error error;
+	struct rte_ether_addr mac = t->mac;
 	uint16_t mtu = t->mtu;
 
 	if (t->is_ring) {
@@ -264,6 +286,10 @@ static void restore(const struct taken *t, struct rte_mempool *pool)
 		t->id);
 	if (rte_eth_dev_get_mtu(t->id, &mtu) == 0 && mtu != t->mtu) {
 		(void)rte_eth_dev_set_mtu(t->id, t->mtu);
+	}
+	if (rte_eth_macaddr_get(t->id, &mac) == 0 && !rte_is_same_ether_addr(&mac, &t->mac)) {
+		mac = t->mac;
+		(void)rte_eth_dev_default_mac_addr_set(t->id, &mac);
 	}
 	release_queues(t->id, pool);
 	(void)rte_eth_dev_configure(t->id, 1, 1, &conf);
@@ -286,6 +312,10 @@ void cn_eal_guest_leave(struct rte_mempool *pool)
 		if (!t->is_borrowed) {
 			(void)rte_eal_hotplug_remove(d->bus, d->name);
 		}
+	}
+	/* The members follow their bonds, because a bond passes its filters on to them. */
+	while (guest.n_members != 0) {
+		restore(&guest.members[--guest.n_members], pool);
 	}
 	guest.was_used = false;
 }

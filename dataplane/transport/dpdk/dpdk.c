@@ -61,15 +61,12 @@ static int take_interfaces(const struct cn_transport_conf *conf, char *errbuf, u
 	return 0;
 }
 
-/** The ports go first, because their queues may hold buffers. Buffers that a port has handed to the
- * application stay valid until the next start. */
+/** The ports go first, because their queues may hold buffers. */
 static void dpdk_release(void)
 {
 	release_interfaces();
 	cn_eal_guest_leave(memory.frames);
-	if (!cn_eal_guest_lends_buffers() || cn_mempool_is_idle(&memory)) {
-		cn_mempool_close(&memory);
-	}
+	cn_mempool_release(&memory);
 }
 
 static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
@@ -81,10 +78,13 @@ static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 		rc = cn_eal_start(&prepared, errbuf, errlen);
 	}
 	if (rc == 0) {
-		cn_mempool_close(&memory); /* of an embedded node that was closed */
-		rc = cn_mempool_open(&prepared, pool, &memory, errbuf, errlen);
+		cn_mempool_release(&memory); /* of an embedded node that was closed */
+		rc = memory.frames != NULL
+			     ? cn_mempool_reuse(&prepared, pool, &memory, errbuf, errlen)
+			     : cn_mempool_open(&prepared, pool, &memory, errbuf, errlen);
 	}
 	if (rc == 0) {
+		memory.is_lent = memory.is_lent || cn_eal_guest_borrows();
 		cn_mempool_describe(&memory, errbuf, errlen);
 	} else {
 		dpdk_release();

@@ -230,12 +230,20 @@ static inline struct cn_frame *cn_dpdk_frame(struct rte_mbuf *m)
 	return rte_mbuf_to_priv(m);
 }
 
+/** Drops a frame's reference to its mbuf. An mbuf's `cap` is 0 unless it is a frame, by which
+ * cn_mempool_release() finds the frames that a closed node has left. @role data */
+static inline void cn_dpdk_piece_free(struct cn_frame *f)
+{
+	f->cap = 0;
+	rte_pktmbuf_free_seg(cn_dpdk_mbuf(f));
+}
+
 /** Frees a received chain that the pool has not adopted. @role data */
 static inline void cn_dpdk_frame_free(struct cn_frame *f)
 {
 	while (f != NULL) {
 		struct cn_frame *next = f->next;
-		rte_pktmbuf_free_seg(cn_dpdk_mbuf(f));
+		cn_dpdk_piece_free(f);
 		f = next;
 	}
 }

@@ -40,7 +40,6 @@ static struct {
 	uint32_t n_members;
 	struct taken members[CN_DPDK_PORTS * CN_BOND_MEMBERS]; /**< of the application's bonds */
 	const char *unused_arguments;
-	bool lends_buffers;
 	bool was_used; /**< a port has been set up; until then the borrowed ones are untouched */
 } guest = {.owner.name = "coronet"};
 
@@ -163,8 +162,6 @@ static int borrow(const struct cn_eal_device *d, const char *written, uint16_t i
 	if (strcmp(d->bus, "vdev") != 0 && has_other_arguments(written, &info)) {
 		guest.unused_arguments = d->name;
 	}
-	/* A ring without arguments only loops back. Any other may end in the application. */
-	guest.lends_buffers = guest.lends_buffers || (t->is_ring && *arguments_of(&info) != '\0');
 	guest.n_taken++;
 	return 0;
 }
@@ -200,7 +197,6 @@ int cn_eal_guest_join(
 	cn_eal_guest_leave(NULL); /* of a start that has opened no port */
 	cn_eal_device_list(conf, &guest.devices);
 	guest.unused_arguments = NULL;
-	guest.lends_buffers = false;
 	if (guest.devices.n != 0 && rte_eth_dev_owner_new(&guest.owner.id) != 0) {
 		(void)snprintf(errbuf, errlen, "the application's DPDK has no memory for ports");
 		return -ENOMEM;
@@ -241,9 +237,9 @@ static void drain(uint16_t id)
 
 /**
  * Some drivers, as tap, keep buffers in a stopped queue, and free them when the queue is set up
- * again: by then the node's pool would be gone. DPDK has no call that only releases a queue, but a
- * setup releases the old one before it checks the offloads, and so one with an impossible offload
- * does just that. A configuration without queues would crash the tap of DPDK 24.11.
+ * again, which would hold up the freeing of the pool. DPDK has no call that only releases a queue,
+ * but a setup releases the old one before it checks the offloads, and so one with an impossible
+ * offload does just that. A configuration without queues would crash the tap of DPDK 24.11.
  */
 static void release_queues(uint16_t id, struct rte_mempool *pool)
 {
@@ -339,7 +335,12 @@ const char *cn_eal_guest_unused_arguments(void)
 	return guest.unused_arguments;
 }
 
-bool cn_eal_guest_lends_buffers(void)
+bool cn_eal_guest_borrows(void)
 {
-	return guest.lends_buffers;
+	for (uint32_t i = 0; i < guest.n_taken; i++) {
+		if (guest.taken[i].is_borrowed) {
+			return true;
+		}
+	}
+	return false;
 }

@@ -49,8 +49,7 @@ void cn_eal_guest_close_port(uint16_t id);
 /** @return a borrowed device whose written arguments do not apply, or NULL. @role control */
 const char *cn_eal_guest_unused_arguments(void);
 
-/** @return true if a port of the last join hands its buffers on to the application. @role control
- */
-bool cn_eal_guest_lends_buffers(void);
+/** @return true if the node has borrowed a port, which outlives it. @role control */
+bool cn_eal_guest_borrows(void);
 
 #endif

@@ -102,7 +102,7 @@ static void source_give(void *env, struct cn_frame *f)
 {
 	(void)env;
 	/* If the device has not sent it yet, it is the device that frees it. */
-	rte_pktmbuf_free_seg(cn_dpdk_mbuf(f));
+	cn_dpdk_piece_free(f);
 }
 
 /** A pool to be made. */
@@ -130,6 +130,12 @@ static int choose_ops(struct rte_mempool *m)
 	return rte_mempool_set_ops_byname(m, rte_mbuf_best_mempool_ops(), NULL);
 }
 
+static void init_mbuf(struct rte_mempool *m, void *unused, void *mbuf, unsigned idx)
+{
+	rte_pktmbuf_init(m, unused, mbuf, idx);
+	memset(rte_mbuf_to_priv(mbuf), 0, rte_pktmbuf_priv_size(m));
+}
+
 static struct rte_mempool *make_at(const struct pool_want *w, int socket)
 {
 	struct rte_pktmbuf_pool_private sizes = {
@@ -154,7 +160,7 @@ static struct rte_mempool *make_at(const struct pool_want *w, int socket)
 		rte_errno = -rc;
 		return NULL;
 	}
-	(void)rte_mempool_obj_iter(m, rte_pktmbuf_init, NULL); /* it returns their number */
+	(void)rte_mempool_obj_iter(m, init_mbuf, NULL); /* it returns their number */
 	return m;
 }
 
@@ -316,34 +322,52 @@ void cn_mempool_ask_for_more(const struct cn_dpdk_memory *m, char *errbuf, uint3
 	}
 }
 
-int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
-	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen)
+/** Sizes the three pools for receive queues of the least depth, and lowers pool->elem_size. */
+static void plan(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
+	struct pool_want *frames, struct pool_want *headers, struct pool_want *pieces)
 {
 	uint32_t pumps = conf->n_ports - 1;
 	uint32_t ring = CN_DPDK_PUMP_RING + CN_DPDK_BURST;
 	uint32_t sent = descriptors_of(conf) + conf->n_ports * CN_DPDK_TXQ + pumps * ring;
-	struct pool_want frames = {
-		.socket = cn_ethdev_socket(&conf->port[0]), .any_page = is_any_page(conf)};
-	struct pool_want headers = frames;
-	struct pool_want pieces = frames;
 
+	*frames = (struct pool_want){
+		.socket = cn_ethdev_socket(&conf->port[0]), .any_page = is_any_page(conf)};
+	*headers = *frames;
+	*pieces = *frames;
 	/* A longer message is a chain. */
 	pool->elem_size =
 		CN_MIN(pool->elem_size, has_port(conf, is_xdp) ? AF_XDP_BUFFER_MAX : ELEM_MAX);
-	frames.name = "frames";
-	frames.n = cn_mempool_frames(conf, pool);
-	frames.room = RTE_PKTMBUF_HEADROOM + pool->elem_size;
-	frames.priv = FRAME_PRIV;
-	headers.name = "headers";
-	headers.n = sent + cached() + SPARE;
-	headers.room = RTE_PKTMBUF_HEADROOM + CN_DPDK_SMALL;
-	pieces.name = "pieces";
-	pieces.n = (segments_of(conf, pool) + 1) * sent + cached() + SPARE;
+	frames->name = "frames";
+	frames->n = cn_mempool_frames(conf, pool);
+	frames->room = RTE_PKTMBUF_HEADROOM + pool->elem_size;
+	frames->priv = FRAME_PRIV;
+	headers->name = "headers";
+	headers->n = sent + cached() + SPARE;
+	headers->room = RTE_PKTMBUF_HEADROOM + CN_DPDK_SMALL;
+	pieces->name = "pieces";
+	pieces->n = (segments_of(conf, pool) + 1) * sent + cached() + SPARE;
+}
+
+static bool must_withhold(const struct cn_dpdk_conf *conf)
+{
+	return has_port(conf, is_af_xdp_driver) && RTE_VERSION < RTE_VERSION_NUM(24, 7, 0, 0);
+}
+
+int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
+	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen)
+{
+	struct pool_want frames;
+	struct pool_want headers;
+	struct pool_want pieces;
+
+	plan(conf, pool, &frames, &headers, &pieces);
 	*ret = (struct cn_dpdk_memory){
 		.source = {.take = source_take, .give = source_give, .env = ret},
 		.elem_size = pool->elem_size,
 		.rx_depth = choose_depth(conf, &frames, bytes_of(&headers) + bytes_of(&pieces)),
-		.n_pool = pool->n};
+		.n_pool = pool->n,
+		.is_any_page = frames.any_page,
+		.is_withheld = must_withhold(conf)};
 	/* The depth rests on an estimate of what EAL has left, so a failure tries a smaller one. */
 	for (;; ret->rx_depth /= 2) {
 		frames.n = cn_mempool_frames(conf, pool) + extra_frames(conf, ret->rx_depth);
@@ -367,10 +391,45 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 			return -ENOMEM;
 		}
 	}
-	if (has_port(conf, is_af_xdp_driver) && RTE_VERSION < RTE_VERSION_NUM(24, 7, 0, 0)) {
+	if (ret->is_withheld) {
 		withhold_unregistered(ret->frames);
 	}
 	pool->source = &ret->source;
+	return 0;
+}
+
+static uint32_t count_held(const struct cn_dpdk_memory *m)
+{
+	return rte_mempool_in_use_count(m->frames) + rte_mempool_in_use_count(m->headers) +
+	       rte_mempool_in_use_count(m->pieces);
+}
+
+int cn_mempool_reuse(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
+	struct cn_dpdk_memory *m, char *errbuf, uint32_t errlen)
+{
+	uint32_t extra = extra_frames(conf, m->rx_depth);
+	struct pool_want frames;
+	struct pool_want headers;
+	struct pool_want pieces;
+	bool suits;
+
+	plan(conf, pool, &frames, &headers, &pieces);
+	suits = pool->elem_size == m->elem_size && frames.n + extra <= m->frames->size &&
+		headers.n <= m->headers->size && pieces.n <= m->pieces->size &&
+		(frames.any_page || !m->is_any_page) && (m->is_withheld || !must_withhold(conf));
+	/* The formula allows for the buffers in the ports' queues, and for no others. */
+	if (!suits || rte_mempool_in_use_count(m->frames) > 3 * descriptors_of(conf) + extra) {
+		(void)snprintf(errbuf, errlen,
+			"%u buffers of the node that was closed are still held by the application "
+			"or "
+			"a borrowed port, and %s; free them, or close that port with "
+			"rte_eth_dev_close()",
+			count_held(m),
+			suits ? "too few are left" : "their pools do not suit the new settings");
+		return -EBUSY;
+	}
+	m->n_pool = pool->n;
+	pool->source = &m->source;
 	return 0;
 }
 
@@ -403,10 +462,26 @@ void cn_mempool_describe(const struct cn_dpdk_memory *m, char *buf, uint32_t len
 		size / 1024, cn_eal_has_hugepages() ? "hugepages" : "normal pages");
 }
 
-bool cn_mempool_is_idle(const struct cn_dpdk_memory *m)
+static void free_if_frame(struct rte_mempool *m, void *unused, void *mbuf, unsigned idx)
 {
-	return m->pieces == NULL || (rte_mempool_full(m->frames) && rte_mempool_full(m->headers) &&
-					    rte_mempool_full(m->pieces));
+	(void)m;
+	(void)unused;
+	(void)idx;
+	if (cn_dpdk_frame(mbuf)->cap != 0) {
+		cn_dpdk_piece_free(cn_dpdk_frame(mbuf));
+	}
+}
+
+void cn_mempool_release(struct cn_dpdk_memory *m)
+{
+	/* A node closes without returning the frames that were under way. */
+	if (m->is_lent) {
+		(void)rte_mempool_obj_iter(
+			m->frames, free_if_frame, NULL); /* it returns their number */
+	}
+	if (!m->is_lent || count_held(m) == 0) {
+		cn_mempool_close(m);
+	}
 }
 
 void cn_mempool_close(struct cn_dpdk_memory *m)
@@ -417,4 +492,5 @@ void cn_mempool_close(struct cn_dpdk_memory *m)
 	m->frames = NULL;
 	m->headers = NULL;
 	m->pieces = NULL;
+	m->is_lent = false;
 }

@@ -268,15 +268,18 @@ static void ask_member(struct cn_dpdk_port *p, struct cn_card *card)
 
 	__atomic_store_n(&card->said.link_up, state != CN_MEMBER_DOWN, __ATOMIC_RELAXED);
 	__atomic_store_n(&card->said.active, state == CN_MEMBER_ACTIVE, __ATOMIC_RELAXED);
+	/* A link that flaps between two questions changes no state, but it can change the address.
+	 */
+	if ((state == CN_MEMBER_ACTIVE || state == CN_MEMBER_NO_LACP) &&
+		(state != card->state || (!card->refuses_mac && !cn_filter_has_mac(p, card)))) {
+		cn_filter_open_member(p, card);
+	}
 	if (state == card->state) {
 		return;
 	}
 	card->state = state;
 	card->log_tsc =
 		is_settling ? tsc_after(p, SETTLE) : CN_MIN(card->log_tsc, tsc_after(p, LOG_EVERY));
-	if (state == CN_MEMBER_ACTIVE || state == CN_MEMBER_NO_LACP) {
-		cn_filter_open_member(p, card);
-	}
 }
 
 bool cn_bond_ask_members(struct cn_dpdk_port *p)

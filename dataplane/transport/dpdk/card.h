@@ -46,6 +46,7 @@ struct cn_card {
 	bool is_link_known; /**< speed and FEC have been read since the link came up */
 	/* Only a member has the following. */
 	struct cn_devwatch_reset reset; /**< unless its phase is NONE, it is out of the bond */
+	bool refuses_mac; /**< it has refused the bond's MAC address, and is promiscuous instead */
 	enum cn_member_state state;
 	enum cn_member_state logged;
 	uint64_t log_tsc; /**< when `state` is logged, if it differs from `logged` */

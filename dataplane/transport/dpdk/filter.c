@@ -50,22 +50,30 @@ static void open_wide(const struct cn_dpdk_port *p, const struct cn_card *card)
 	(void)rte_eth_promiscuous_enable(p->id);
 }
 
+bool cn_filter_has_mac(const struct cn_dpdk_port *p, const struct cn_card *card)
+{
+	uint64_t packed = __atomic_load_n(&p->said.mac, __ATOMIC_RELAXED);
+	struct rte_ether_addr has;
+
+	(void)rte_eth_macaddr_get(card->id, &has); /* the port is valid */
+	return memcmp(&has, &packed, sizeof has) == 0;
+}
+
 /* The bonding driver does not give the bond's MAC address to an LACP member whose link comes up
  * late, nor to a `primary` that takes over again. Such a member would receive no unicast.
  *
  * The driver has no list of multicast addresses, and with LACP it drops even broadcasts unless all
  * multicasts are let in. */
-void cn_filter_open_member(const struct cn_dpdk_port *p, const struct cn_card *card)
+void cn_filter_open_member(const struct cn_dpdk_port *p, struct cn_card *card)
 {
 	uint64_t packed = __atomic_load_n(&p->said.mac, __ATOMIC_RELAXED);
 	struct rte_ether_addr wanted;
-	struct rte_ether_addr has;
 
 	memcpy(&wanted, &packed, sizeof wanted);
-	(void)rte_eth_macaddr_get(card->id, &has); /* the port is valid */
 	cn_eal_log_mute(true);
-	if (!rte_is_same_ether_addr(&has, &wanted) &&
-		rte_eth_dev_default_mac_addr_set(card->id, &wanted) != 0) {
+	card->refuses_mac = !cn_filter_has_mac(p, card) &&
+			    rte_eth_dev_default_mac_addr_set(card->id, &wanted) != 0;
+	if (card->refuses_mac) {
 		open_wide(p, card);
 	}
 	if (rte_eth_allmulticast_enable(card->id) != 0 || rte_eth_allmulticast_enable(p->id) != 0) {

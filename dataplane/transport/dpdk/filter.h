@@ -35,6 +35,10 @@ void cn_filter_close_vlan(const struct cn_dpdk_port *p, const struct cn_card *ca
 CN_MUST_CHECK int cn_filter_open(struct cn_dpdk_port *p);
 
 /** Makes a started member receive all that its bond must. @role control, or helper */
-void cn_filter_open_member(const struct cn_dpdk_port *p, const struct cn_card *card);
+void cn_filter_open_member(const struct cn_dpdk_port *p, struct cn_card *card);
+
+/** @return true if a member has its bond's MAC address. The card is not asked. @role control, or
+ * helper */
+bool cn_filter_has_mac(const struct cn_dpdk_port *p, const struct cn_card *card);
 
 #endif

@@ -18,6 +18,10 @@
 #define SETTLE CN_SEC(10)
 /** Least time between two log lines about one member, whose link may flap. */
 #define LOG_EVERY CN_SEC(1)
+/** How long the driver may take to notice a member's link. */
+#define NOTICE CN_SEC(2)
+/** Most resets in a row of a member whose link the driver does not notice. */
+#define MISSED_RESETS 3u
 /** Most bursts that are thrown away from one queue of a backup in one turn. */
 #define DRAIN_BURSTS 4u
 /** The bit of an LACP state that says that the member sends. @source IEEE 802.1AX, 6.4.2.3 */
@@ -258,6 +262,27 @@ static void log_state(const struct cn_dpdk_port *p, const struct cn_card *card, 
 static uint64_t tsc_after(const struct cn_dpdk_port *p, cn_ns time)
 {
 	return rte_rdtsc() + (uint64_t)((double)time / p->ns_per_tsc);
+}
+
+/* The driver listens to a member's link only after it has started the card, and so misses a link
+ * that comes up in between. No call makes it look again, so the member has to be added once more.
+ */
+void cn_bond_note_link(const struct cn_dpdk_port *p, struct cn_card *card, bool has_link)
+{
+	bool is_noticed = is_up(p, card);
+
+	if (is_noticed) {
+		card->n_missed = 0;
+	}
+	if (is_noticed || !has_link || card->n_missed == MISSED_RESETS) {
+		card->missed_tsc = 0;
+	} else if (card->missed_tsc == 0) {
+		card->missed_tsc = tsc_after(p, NOTICE);
+	} else if (rte_rdtsc() >= card->missed_tsc) {
+		card->missed_tsc = 0;
+		card->n_missed++;
+		card->is_missed = true;
+	}
 }
 
 static void ask_member(struct cn_dpdk_port *p, struct cn_card *card)

@@ -71,6 +71,14 @@ CN_MUST_CHECK int cn_bond_open(
 void cn_bond_serve(struct cn_dpdk_port *p, uint64_t tsc);
 
 /**
+ * Sets card->is_missed if a member has had a link for a while that the driver has not noticed.
+ *
+ * @param has_link what the card itself says
+ * @role control, or helper; one at a time
+ */
+void cn_bond_note_link(const struct cn_dpdk_port *p, struct cn_card *card, bool has_link);
+
+/**
  * Publishes the state of the members, and logs its changes.
  *
  * @return true if a member carries frames

@@ -47,6 +47,10 @@ struct cn_card {
 	/* Only a member has the following. */
 	struct cn_devwatch_reset reset; /**< unless its phase is NONE, it is out of the bond */
 	bool refuses_mac; /**< it has refused the bond's MAC address, and is promiscuous instead */
+	uint64_t
+		missed_tsc; /**< when a link that the driver ignores counts as missed; 0: none is */
+	bool is_missed;     /**< that time has passed, so the member needs a reset */
+	uint32_t n_missed;  /**< resets for that since the driver last had the member up */
 	enum cn_member_state state;
 	enum cn_member_state logged;
 	uint64_t log_tsc; /**< when `state` is logged, if it differs from `logged` */

@@ -47,6 +47,7 @@ static void ask_bond(struct cn_dpdk_port *p)
 		if (__atomic_load_n(&card->reset.phase, __ATOMIC_RELAXED) != CN_RESET_NONE ||
 			rte_eth_link_get_nowait(card->id, &link) == 0) {
 			cn_phy_note(p->conf, card, &link);
+			cn_bond_note_link(p, card, link.link_status == RTE_ETH_LINK_UP);
 		}
 	}
 	__atomic_store_n(&p->said.up, cn_bond_ask_members(p), __ATOMIC_RELAXED);
@@ -153,11 +154,16 @@ static bool advance_reset(struct cn_dpdk_port *p, uint32_t card)
 	struct cn_devwatch_reset *r = reset_of(p, card);
 	/* Pairs with the releases in nic.c and bond.c, which follow the last burst. */
 	uint32_t phase = __atomic_load_n(&r->phase, __ATOMIC_ACQUIRE);
+	bool is_missed = p->card[card].is_missed;
 
-	if (phase == CN_RESET_NONE && __atomic_load_n(&r->needed, __ATOMIC_RELAXED)) {
+	if (phase == CN_RESET_NONE &&
+		(is_missed || __atomic_load_n(&r->needed, __ATOMIC_RELAXED))) {
+		p->card[card].is_missed = false;
 		cn_eal_log_add("device %s: %s", name_of(p, card),
 			p->conf->xdp != NULL ? "its interface has changed"
-					     : "its driver requests a reset");
+			: is_missed ? "its link is up, but the bonding driver has missed that, so "
+				      "it is reset"
+				    : "its driver requests a reset");
 		if (p->is_bond) {
 			cn_bond_remove(p, &p->card[card]);
 		} else {

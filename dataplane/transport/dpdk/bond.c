@@ -307,6 +307,25 @@ static void ask_member(struct cn_dpdk_port *p, struct cn_card *card)
 		is_settling ? tsc_after(p, SETTLE) : CN_MIN(card->log_tsc, tsc_after(p, LOG_EVERY));
 }
 
+/** When all links are down, the driver reads its first primary even if that has left the bond, so a
+ * reset has to name another. The driver then returns to that one whenever its link comes up. So it
+ * is told the configured primary if that is in the bond, and otherwise the member that is in use.
+ */
+static void set_primary(struct cn_dpdk_port *p)
+{
+	uint16_t ids[CN_BOND_MEMBERS];
+	int n = p->bond.call.members_get(p->id, ids, CN_BOND_MEMBERS);
+	int primary = p->bond.call.primary_get(p->id);
+
+	for (int i = 0; i < n; i++) {
+		primary = ids[i] == p->bond.preferred ? ids[i] : primary;
+	}
+	if (primary >= 0) {
+		(void)p->bond.call.primary_set(p->id, (uint16_t)primary); /* it is a member */
+		p->bond.has_set_primary = true;
+	}
+}
+
 bool cn_bond_ask_members(struct cn_dpdk_port *p)
 {
 	uint32_t n_usable = 0;
@@ -314,7 +333,11 @@ bool cn_bond_ask_members(struct cn_dpdk_port *p)
 
 	for (uint32_t i = 0; i < p->n_cards; i++) {
 		struct cn_card *card = &p->card[i];
+		enum cn_member_state before = card->state;
 		ask_member(p, card);
+		if (card->state != before && p->bond.has_set_primary) {
+			set_primary(p);
+		}
 		n_usable += card->state == CN_MEMBER_ACTIVE || card->state == CN_MEMBER_BACKUP;
 		carries = carries || card->state == CN_MEMBER_ACTIVE;
 	}
@@ -331,15 +354,9 @@ bool cn_bond_ask_members(struct cn_dpdk_port *p)
 
 void cn_bond_remove(struct cn_dpdk_port *p, const struct cn_card *card)
 {
-	int primary;
-
 	cn_eal_log_mute(true);                             /* the driver talks to the broken card */
 	(void)p->bond.call.member_remove(p->id, card->id); /* it is a member */
-	/* When all links are down, the driver reads its first primary even if that has left. */
-	primary = p->bond.call.primary_get(p->id);
-	if (primary >= 0) {
-		(void)p->bond.call.primary_set(p->id, (uint16_t)primary); /* it is a member */
-	}
+	set_primary(p);
 	cn_eal_log_mute(false);
 }
 
@@ -355,8 +372,6 @@ int cn_bond_add(struct cn_dpdk_port *p, const struct cn_card *card)
 	if (p->bond.call.member_add(p->id, card->id) != 0) {
 		return -EIO;
 	}
-	if (p->bond.preferred == card->id) {
-		(void)p->bond.call.primary_set(p->id, card->id); /* it is a member */
-	}
+	set_primary(p);
 	return 0;
 }

@@ -38,8 +38,9 @@ struct cn_bond_calls {
 struct cn_bond {
 	struct cn_bond_calls call;
 	uint32_t mode;
-	uint32_t n_named; /**< the first so many cards were probed for the port */
-	int preferred;    /**< DPDK's number of the member that `primary=` names; -1: none */
+	uint32_t n_named;     /**< the first so many cards were probed for the port */
+	int preferred;        /**< DPDK's number of the member that `primary=` names; -1: none */
+	bool has_set_primary; /**< the driver has been told a primary, and never forgets that */
 	/** Changes of the members that carry frames. The thread that drives the device writes, and
 	 * the poll core reads; atomic. */
 	uint64_t path_changes;

@@ -4,6 +4,7 @@
 and resets of members under load, with no change of membership. A packet socket notices neither,
 so the daemons are preloaded with programs/card_faults.c."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -33,7 +34,7 @@ while not (arp and igmp):
 
 
 def card(member):
-    """DPDK's name of a member, whose interface is m0 or m1."""
+    """DPDK's name of a member, whose interface is m0, m1 or m2."""
     return f"net_af_packet{5 + member}"
 
 
@@ -72,11 +73,11 @@ def fault(run, nodeid, name, member, is_there=True):
         os.unlink(path)
 
 
-def wire_to_switch(node):
-    """Plugs m0 and m1 into a learning bridge, as its ports s0 and s1."""
+def wire_to_switch(node, members=2):
+    """Plugs m0, m1 and so on into a learning bridge, as its ports s0, s1 and so on."""
     node.ip("link", "add", "sw", "up", "type", "bridge", "mcast_snooping", "0")
     node.ip("link", "set", "eth0", "master", "sw")
-    for k in (0, 1):
+    for k in range(members):
         node.ip("link", "add", f"m{k}", "up", "type", "veth", "peer", "name", f"s{k}")
         node.ip("link", "set", f"s{k}", "master", "sw", "up")
 
@@ -204,6 +205,63 @@ def resets(args):
         return finish(run)
 
 
+@contextlib.contextmanager
+def alone(args, device, members=2):
+    """One node whose first member is active."""
+    with vsrun.Run(args.build, 1, TOTEM, kind=kind_of(args.build, device=device)) as run:
+        wire_to_switch(run.cluster.nodes[1], members)
+        run.up()
+        wait_members(run, 1, ["active"] + ["up"] * (members - 1))
+        yield run
+        run.stop()
+
+
+def reset(run, member):
+    """Resets a member of node 1 for the first time."""
+    fault(run, 1, "reset", member)
+    wait_logged(run, 1, f"device {card(member)}: recovered after its reset")
+
+
+def short_flap(args):
+    """The driver gives a primary its own MAC address when its link drops, and leaves it at that."""
+    mac = "02:00:00:00:77:01"
+    with alone(args, bond(1, f",primary={card(0)},mac={mac}")) as run:
+        def has_mac(name):
+            return mac in run.cluster.run(1, ["ip", "link", "show", name]).stdout
+        fault(run, 1, "flap", 0)
+        vsrun.wait_for(lambda: has_mac("m1"), 60, "the backup has not taken over")
+        vsrun.wait_for(lambda: has_mac("m0"), 20, "the primary lacks the bond's address")
+
+
+def missed_link(args):
+    """A member whose link the driver has missed comes back."""
+    with alone(args, bond(1)) as run:
+        fault(run, 1, "miss", 0)
+        wait_logged(run, 1, f"device {card(0)}: its link is up, but the bonding driver")
+        wait_members(run, 1, ["up", "active"])
+
+
+def primary_after_reset(args):
+    """Without primary=, the survivor of a reset does not take over again when its link returns."""
+    with alone(args, bond(1)) as run:
+        reset(run, 0)
+        wait_members(run, 1, ["up", "active"])
+        cable(run, [1], 1, False)
+        wait_members(run, 1, ["active", "down"])
+        cable(run, [1], 1, True)
+        wait_members(run, 1, ["active", "up"])
+
+
+def primary_of_three(args):
+    """The configured primary takes over again, though another member was reset meanwhile."""
+    with alone(args, bond(1, f",member=[{card(2)},iface=m2],primary={card(0)}"), 3) as run:
+        cable(run, [1], 0, False)
+        wait_members(run, 1, ["down", "active", "up"])
+        reset(run, 2)
+        cable(run, [1], 0, True)
+        wait_members(run, 1, ["active", "up", "up"])
+
+
 def lacp(args):
     """Two bonds back to back carry an encrypted ring in a VLAN, while each cable is pulled."""
     kind = kind_of(args.build, device=bond("802.3ad"), vlan=12)
@@ -286,6 +344,8 @@ def main():
         print("this build has no transport over DPDK (libdpdk-dev is not installed)")
         sys.exit(77)
     vsrun.parts(args, [("active-backup", active_backup), ("resets", resets),
+                       ("a short flap", short_flap), ("a missed link", missed_link),
+                       ("no primary", primary_after_reset), ("three members", primary_of_three),
                        ("802.3ad, cables", lacp), ("802.3ad, second port", lacp_on_second_port),
                        ("other modes", other_modes), ("refused", refused)])
 

@@ -6,6 +6,9 @@
  *
  *     down.NAME   the link is down for as long as the file exists
  *     link.NAME   the driver raises a link event, and the file is removed
+ *     flap.NAME   the link goes down and comes up at once, and the file is removed
+ *     miss.NAME   the link is up, but a bond takes it for down and gets no further event; the file
+ *                 is removed
  *     reset.NAME  the driver requests a reset, and the file is removed
  *     stuck.NAME  resets fail for as long as the file exists
  */
@@ -27,6 +30,8 @@
 struct rte_eth_dev *rte_eth_dev_allocated(const char *name);
 int rte_eth_dev_callback_process(struct rte_eth_dev *dev, enum rte_eth_event_type event, void *arg);
 
+/** What a link query answers within the event that this thread raises. */
+static __thread enum answer { TRUTH, DOWN, FAILURE } answer;
 static const char *dir;
 
 static bool has_fault(const char *fault, uint16_t id)
@@ -45,10 +50,10 @@ int rte_eth_link_get_nowait(uint16_t port_id, struct rte_eth_link *link)
 {
 	int rc = ((__typeof__(rte_eth_link_get_nowait) *)dlsym(RTLD_NEXT, __func__))(port_id, link);
 
-	if (has_fault("down", port_id)) {
+	if (answer == DOWN || has_fault("down", port_id)) {
 		link->link_status = RTE_ETH_LINK_DOWN;
 	}
-	return rc;
+	return answer == FAILURE ? -EIO : rc;
 }
 
 int rte_eth_dev_reset(uint16_t port_id)
@@ -60,14 +65,19 @@ int rte_eth_dev_reset(uint16_t port_id)
 	return ((__typeof__(rte_eth_dev_reset) *)dlsym(RTLD_NEXT, __func__))(port_id);
 }
 
-static void raise_if(DIR *d, const char *file, const char *prefix, enum rte_eth_event_type event)
+static void raise_if(DIR *d, const char *file, const char *prefix, enum rte_eth_event_type event,
+	enum answer first)
 {
 	struct rte_eth_dev *dev =
 		strstr(file, prefix) == file ? rte_eth_dev_allocated(file + strlen(prefix)) : NULL;
 
 	if (dev != NULL && unlinkat(dirfd(d), file, 0) == 0) {
-		(void)rte_eth_dev_callback_process(
-			dev, event, NULL); /* it is the callbacks' result */
+		answer = first;
+		(void)rte_eth_dev_callback_process(dev, event, NULL); /* the callbacks' result */
+		answer = TRUTH;
+		if (first == DOWN) {
+			(void)rte_eth_dev_callback_process(dev, event, NULL);
+		}
 	}
 }
 
@@ -76,8 +86,10 @@ static void *run(void *unused)
 	for (DIR *d; usleep(CHECK_US) == 0 && (d = opendir(dir)) != NULL; (void)closedir(d)) {
 		/* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's */
 		for (const struct dirent *e; (e = readdir(d)) != NULL;) {
-			raise_if(d, e->d_name, "link.", RTE_ETH_EVENT_INTR_LSC);
-			raise_if(d, e->d_name, "reset.", RTE_ETH_EVENT_INTR_RESET);
+			raise_if(d, e->d_name, "link.", RTE_ETH_EVENT_INTR_LSC, TRUTH);
+			raise_if(d, e->d_name, "flap.", RTE_ETH_EVENT_INTR_LSC, DOWN);
+			raise_if(d, e->d_name, "miss.", RTE_ETH_EVENT_INTR_LSC, FAILURE);
+			raise_if(d, e->d_name, "reset.", RTE_ETH_EVENT_INTR_RESET, TRUTH);
 		}
 	}
 	return unused;

@@ -4,6 +4,7 @@
 
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/filter.h"
@@ -11,6 +12,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <rte_cycles.h>
+#include <rte_malloc.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,6 +26,9 @@
 #define MISSED_RESETS 3u
 /** Most bursts that are thrown away from one queue of a backup in one turn. */
 #define DRAIN_BURSTS 4u
+/** Memory for a member's LACP: a pool's caches, and an allowance for its buffers, its rings and the
+ * member's queues [bytes]. */
+#define LACP_BYTES (sizeof(struct rte_mempool_cache) * RTE_MAX_LCORE + (1u << 20))
 /** The bit of an LACP state that says that the member sends. @source IEEE 802.1AX, 6.4.2.3 */
 #define LACP_DISTRIBUTING 0x20u
 
@@ -146,7 +151,58 @@ int cn_bond_open(
 	p->bond.preferred = cn_device_name_arg(p->conf->device, "primary") != NULL
 				    ? p->bond.call.primary_get(p->id)
 				    : -1;
-	return 0;
+	return cn_bond_check_memory(p, 1, errbuf, errlen);
+}
+
+uint64_t cn_bond_lacp_bytes(const char *device)
+{
+	struct cn_bond_args bond;
+
+	cn_bond_args_cards(device, &bond);
+	/* The mode of an application's own bond is not written. */
+	return cn_device_name_is_bond(device) && (bond.n_members == 0 || bond.mode == CN_BOND_LACP)
+		       ? cn_bond_args_n_cards(device) * LACP_BYTES
+		       : 0;
+}
+
+static bool lacks_lacp_pool(const struct cn_dpdk_port *p, const struct cn_card *card)
+{
+	char name[RTE_MEMPOOL_NAMESIZE];
+
+	(void)snprintf(name, sizeof name, CN_BOND_MEMBER "_port%u_pool", card->id);
+	return p->is_bond && p->bond.mode == CN_BOND_LACP && rte_mempool_lookup(name) == NULL;
+}
+
+int cn_bond_check_memory(
+	const struct cn_dpdk_port *ports, uint32_t n, char *errbuf, uint32_t errlen)
+{
+	void *trial[CN_DPDK_PORTS * CN_BOND_MEMBERS];
+	uint32_t n_trials = 0;
+	int rc = 0;
+
+	for (const struct cn_dpdk_port *p = ports; p < ports + n; p++) {
+		for (const struct cn_card *card = p->card; card < p->card + p->n_cards && rc == 0;
+			card++) {
+			if (!lacks_lacp_pool(p, card)) {
+				continue;
+			}
+			trial[n_trials] = rte_malloc_socket(
+				NULL, LACP_BYTES, 0, rte_eth_dev_socket_id(card->id));
+			if (trial[n_trials++] == NULL) {
+				(void)snprintf(errbuf, errlen,
+					"bond %.*s: no memory for LACP, which needs %zu KiB on the "
+					"NUMA node of member %s%s",
+					(int)strcspn(p->conf->device, ","), p->conf->device,
+					LACP_BYTES >> 10, card->name,
+					cn_eal_is_guest() ? "" : "; raise dpdk.memory");
+				rc = -ENOMEM;
+			}
+		}
+	}
+	while (n_trials != 0) {
+		rte_free(trial[--n_trials]);
+	}
+	return rc;
 }
 
 /* The members' states, which the driver keeps in memory: these calls do not wait. */

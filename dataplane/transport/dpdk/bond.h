@@ -62,6 +62,21 @@ struct cn_bond {
 CN_MUST_CHECK int cn_bond_open(
 	struct cn_dpdk_port *p, char *errbuf, uint32_t errlen, struct rte_eth_dev_info *ret_info);
 
+/** @return memory that the driver may take for the LACP of any port's device [bytes]. @role any */
+uint64_t cn_bond_lacp_bytes(const char *device);
+
+/**
+ * Checks that there is memory for LACP. The driver makes a pool and two rings when a member's link
+ * first comes up, and aborts the process if it cannot.
+ *
+ * @param ports  [n] ports of any kind; the bonds among them have passed cn_bond_open()
+ * @param errbuf [errlen] what is wrong, on failure
+ * @return 0; -ENOMEM
+ * @role control
+ */
+CN_MUST_CHECK int cn_bond_check_memory(
+	const struct cn_dpdk_port *ports, uint32_t n, char *errbuf, uint32_t errlen);
+
 /**
  * Does what is due on the data path, and hands members over for their resets. It sets p->paused
  * while the bond has no member.

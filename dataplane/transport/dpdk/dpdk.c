@@ -246,6 +246,14 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 		rc = cn_trunk_open(t, errbuf, errlen);
 	}
 	if (rc == 0) {
+		/* What was left when a bond opened may be gone, and a link may come up at any time.
+		 */
+		rc = cn_bond_check_memory(t->port, t->dpdk.n_ports, errbuf, errlen);
+		if (rc != 0) {
+			cn_mempool_ask_for_more(t->mem, errbuf, errlen);
+		}
+	}
+	if (rc == 0) {
 		rc = cn_devwatch_start(&t->watch, t->port, t->dpdk.n_ports);
 		if (rc != 0) {
 			(void)snprintf(errbuf, errlen,

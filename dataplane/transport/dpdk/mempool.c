@@ -322,6 +322,16 @@ void cn_mempool_ask_for_more(const struct cn_dpdk_memory *m, char *errbuf, uint3
 	}
 }
 
+static uint64_t lacp_bytes(const struct cn_dpdk_conf *conf)
+{
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < conf->n_ports; i++) {
+		bytes += cn_bond_lacp_bytes(conf->port[i].device);
+	}
+	return bytes;
+}
+
 /** Sizes the three pools for receive queues of the least depth, and lowers pool->elem_size. */
 static void plan(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct pool_want *frames, struct pool_want *headers, struct pool_want *pieces)
@@ -364,7 +374,8 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	*ret = (struct cn_dpdk_memory){
 		.source = {.take = source_take, .give = source_give, .env = ret},
 		.elem_size = pool->elem_size,
-		.rx_depth = choose_depth(conf, &frames, bytes_of(&headers) + bytes_of(&pieces)),
+		.rx_depth = choose_depth(
+			conf, &frames, bytes_of(&headers) + bytes_of(&pieces) + lacp_bytes(conf)),
 		.n_pool = pool->n,
 		.is_any_page = frames.any_page,
 		.is_withheld = must_withhold(conf)};
@@ -372,9 +383,10 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	for (;; ret->rx_depth /= 2) {
 		frames.n = cn_mempool_frames(conf, pool) + extra_frames(conf, ret->rx_depth);
 		ret->n_frames = frames.n;
-		ret->need_mib = (uint32_t)((bytes_of(&frames) + bytes_of(&headers) +
-						   bytes_of(&pieces) + GUEST_RESERVE) >>
-					   20);
+		ret->need_mib =
+			(uint32_t)((bytes_of(&frames) + bytes_of(&headers) + bytes_of(&pieces) +
+					   lacp_bytes(conf) + GUEST_RESERVE) >>
+				   20);
 		ret->frames = make(&frames, errbuf, errlen);
 		ret->headers = ret->frames != NULL ? make(&headers, errbuf, errlen) : NULL;
 		ret->pieces = ret->headers != NULL ? make(&pieces, errbuf, errlen) : NULL;

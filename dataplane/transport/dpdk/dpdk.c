@@ -72,8 +72,17 @@ static void dpdk_release(void)
 static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
-	int rc = take_interfaces(conf, errbuf, errlen);
+	int rc;
 
+	if (cn_eal_has_ended()) {
+		memory = (struct cn_dpdk_memory){0}; /* pools that were kept have ended too */
+		(void)snprintf(errbuf, errlen,
+			"DPDK has been ended by rte_eal_cleanup(), and starts only once in a "
+			"process; "
+			"open and close the node before that call");
+		return -ESHUTDOWN;
+	}
+	rc = take_interfaces(conf, errbuf, errlen);
 	if (rc == 0) {
 		rc = cn_eal_start(&prepared, errbuf, errlen);
 	}

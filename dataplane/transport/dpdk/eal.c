@@ -28,6 +28,7 @@
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_lcore.h>
+#include <rte_trace.h>
 
 /** Arguments at most, and bytes of one. */
 #define ARGS_MAX (13u + CN_EAL_DEVICES_MAX + CN_EAL_ARGS_MAX)
@@ -202,6 +203,24 @@ static int probe_again(const struct cn_dpdk_conf *conf)
 static bool looks_started(void)
 {
 	return rte_get_tsc_hz() != 0;
+}
+
+/* DPDK has no query for this either, and most of its functions would crash. Its start describes the
+ * trace points in ordinary memory, and its cleanup drops that description. */
+bool cn_eal_has_ended(void)
+{
+	FILE *nowhere = looks_started() ? fopencookie(NULL, "w", (cookie_io_functions_t){0}) : NULL;
+	bool has_ended;
+
+	if (nowhere == NULL) {
+		return false;
+	}
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations" /* the function is experimental */
+	has_ended = rte_trace_metadata_dump(nowhere) == -EINVAL;
+#pragma GCC diagnostic pop
+	(void)fclose(nowhere); /* what was written does not matter */
+	return has_ended;
 }
 
 static int init(const struct cn_dpdk_conf *conf)

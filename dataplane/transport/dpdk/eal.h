@@ -38,6 +38,9 @@ void cn_eal_blame(const struct cn_dpdk_conf *conf, uint32_t line, char *errbuf, 
 /** Appends to the remarks in `errbuf` [errlen] the settings that do not apply. @role control */
 void cn_eal_remark(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen);
 
+/** @return true after rte_eal_cleanup(), when nothing of DPDK may be used. @role control */
+bool cn_eal_has_ended(void);
+
 /** @return true if the application has started DPDK. @role any; after cn_eal_start() */
 bool cn_eal_is_guest(void);
 

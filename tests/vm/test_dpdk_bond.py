@@ -90,8 +90,12 @@ class Ring(guest_ring.Ring):
         self.wait(3, NODES)
         for i in NODES:
             self.client(i)
-        time.sleep(2)
+        self.until(self.take_baseline, "the nodes do not show the same ring")
+
+    def take_baseline(self):
+        """Notes the ring's number. A node's statistics may lag, and show 0 or an earlier one."""
         self.ring = self.sequence()
+        return len(set(self.ring)) == 1 and self.ring[0] != "0"
 
     def until(self, is_true, what):
         """Waits for something at node 1."""

@@ -120,11 +120,24 @@ def no_lcore(args):
 
 
 def bond(args):
-    """The node probes the bond and one member, and borrows the other."""
-    device = "net_bonding0,mode=1,member=net_af_packet0,member=net_null0"
+    """The node probes the bond and one member, and borrows the other. That one is reset, and must
+    come back with its own MAC address."""
+    device = "net_bonding0,mode=1,member=net_af_packet0,member=net_null0,mac=02:00:00:00:77:01"
     with hosts(args, port={"device": device}) as h:
         h.start_echo()
-        return counted(rounds(args, h, [], PLAIN + LEND, owned='port 4 of "coronet"'))
+        return counted(rounds(args, h, ["reset=net_af_packet0"], PLAIN + LEND,
+                              owned='port 4 of "coronet"'))
+
+
+def own_bond(args):
+    """The application has made the bond. Its member comes back as the bond does."""
+    with hosts(args, port={"device": "net_bonding0"}) as h:
+        h.start_echo()
+        version = subprocess.run(["pkg-config", "--modversion", "libdpdk"], capture_output=True,
+                                 text=True, check=True).stdout
+        key = "member" if tuple(map(int, version.split(".")[:2])) >= (23, 11) else "slave"
+        made = f"--vdev=net_bonding0,mode=1,{key}=net_af_packet0"
+        return counted(rounds(args, h, ["bond"], [*PLAIN, *LEND, made], 'port 3 of "coronet"'))
 
 
 def af_xdp(args):
@@ -141,6 +154,8 @@ def keeping_buffers(args):
             expect(text, r"(?s)(open: [^\n]*port 2 of \"coronet\".*){3}")
     with hosts(args, port={"device": "net_ring7"}) as h:
         h.run(["hold"], [*PLAIN, "--vdev=net_ring0,nodeaction=net_ring7:0:CREATE"])
+    with hosts(args) as h:
+        expect(h.run(["hold"], PLAIN + LEND), r"refused: .*4001 buffers .* are still held")
 
 
 def refusals(args):
@@ -163,6 +178,26 @@ def little_memory(args):
         need = re.search(r"needs (\d+) MiB", text)[1]
         expect(h.run([f"free={need}"], PLAIN), "came back")
         return f"{need} MiB"
+
+
+def lacp_memory(args):
+    """The bonding driver aborts the process if it finds no memory for a member's LACP."""
+    device = "net_bonding0,mode=4" + "".join(f",member=[net_null{k},no-rx=1]" for k in range(4))
+    with hosts(args, port={"device": device}) as h:
+        need = int(re.search(r"needs (\d+) MiB", h.run(["once", "free=4"], PLAIN))[1])
+        for free in range(need, 0, -4):
+            text = h.run(["once", f"free={free}"], PLAIN)
+            if "refused: " in text:
+                break
+        if free == need:
+            raise vsrun.Failed(f"{need} MiB are not enough:\n{text}")
+        expect(text, f"refused: .*net_bonding0: no memory for LACP.* needs {need} MiB")
+        return f"{need} MiB"
+
+
+def ended(args):
+    with hosts(args) as h:
+        expect(h.output(h.argv(1, "ended", "--", *EAL, *PLAIN)), r"refused: .*rte_eal_cleanup\(\)")
 
 
 def node_first(args):
@@ -222,10 +257,13 @@ if __name__ == "__main__":
         ("a lent port, a key, long messages, hugepages", lent(True)),
         ("a thread that is no lcore", no_lcore),
         ("a bond", bond),
+        ("the application's own bond", own_bond),
         ("AF_XDP", af_xdp),
         ("drivers that keep buffers", keeping_buffers),
         ("refused ports", refusals),
         ("too little memory", little_memory),
+        ("too little memory for LACP", lacp_memory),
+        ("DPDK has ended", ended),
         ("the node starts DPDK first", node_first),
         ("another ABI", other_copy(
             "dpdk_copy_other", r"has DPDK 21.11.9 \(ABI 22\).* for DPDK [\d.]+ \(ABI \d\d\)")),

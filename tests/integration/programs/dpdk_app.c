@@ -178,12 +178,16 @@ void app_resources(char *ret, size_t cap)
 		count_files("/proc/self/task/*"));
 	for (uint16_t port = 0; port < RTE_MAX_ETHPORTS; port++) {
 		struct rte_eth_dev_owner owner = {0};
+		struct rte_ether_addr mac;
 		uint16_t mtu = 0;
 		if (rte_eth_dev_is_valid_port(port) && rte_eth_dev_owner_get(port, &owner) == 0 &&
-			rte_eth_dev_get_mtu(port, &mtu) == 0) {
-			(void)fprintf(f, ", port %u of \"%s\" (mtu %u, filters %d%d)", port,
-				owner.name, mtu, rte_eth_promiscuous_get(port),
-				rte_eth_allmulticast_get(port));
+			rte_eth_dev_get_mtu(port, &mtu) == 0 &&
+			rte_eth_macaddr_get(port, &mac) == 0) {
+			(void)fprintf(f,
+				", port %u of \"%s\" (mtu %u, filters %d%d, " RTE_ETHER_ADDR_PRT_FMT
+				")",
+				port, owner.name, mtu, rte_eth_promiscuous_get(port),
+				rte_eth_allmulticast_get(port), RTE_ETHER_ADDR_BYTES(&mac));
 		}
 	}
 	rte_mempool_walk(print_pool, f);

@@ -13,7 +13,12 @@
  *     thread       use the node from a thread that is no lcore
  *     free=N       leave N MiB of DPDK's memory free
  *     owned        give port 2 an owner; started: start it
- *     hold         keep a buffer of the node's beyond its close, as the far end of a ring does
+ *     bond         lend port 3, a bond whose member is port 2
+ *     reset=NAME   let that device request a reset in each round
+ *     hold         keep buffers of the node's beyond its close, as virtio or a ring's far end does
+ *     card=PCI     probe that card, lend it twice, use it, and close it
+ *     once         only open and close the node
+ *     ended        open the node after rte_eal_cleanup()
  *     bare         only start DPDK and open the node; with wait, wait for a signal instead
  *     late         open the node first, and start DPDK then
  */
@@ -28,18 +33,25 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <rte_dev.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
 #include <rte_malloc.h>
 
 #define LENT       2u
+#define BOND       3u
 #define TEXT       8192u
 #define PATIENCE_S 60
+
+/* DPDK exports these to its drivers, whose header is not installed. */
+struct rte_eth_dev *rte_eth_dev_allocated(const char *name);
+int rte_eth_dev_callback_process(struct rte_eth_dev *dev, enum rte_eth_event_type event, void *arg);
 
 static struct coronet_node_options options = {.size = sizeof options};
 static struct coronet_node *node;
 static coronet_group_t group;
 static char **words;
+static bool has_recovered; /* atomic */
 
 /** @return what follows the word, or NULL */
 static const char *word(const char *name)
@@ -61,15 +73,27 @@ static void print_line(void *context, int priority, const char *subsystem, const
 {
 	(void)context;
 	printf("%d [%s] %s\n", priority, subsystem, text);
+	if (strstr(text, "recovered after its reset") != NULL) {
+		__atomic_store_n(&has_recovered, true, __ATOMIC_RELAXED);
+	}
+}
+
+static bool open_only(void)
+{
+	char why[1024];
+
+	if (coronet_node_open(&options, &node, why, sizeof why) != CS_OK) {
+		printf("refused: %s\n", why);
+		return false;
+	}
+	return true;
 }
 
 static bool open_node(void)
 {
-	char why[1024];
 	cs_error_t err;
 
-	if (coronet_node_open(&options, &node, why, sizeof why) != CS_OK) {
-		printf("refused: %s\n", why);
+	if (!open_only()) {
 		return false;
 	}
 	while ((err = coronet_node_join(node, "guest", &group)) == CS_ERR_TRY_AGAIN) {
@@ -135,6 +159,26 @@ static void exchange(void)
 	printf("%zu messages of %zu bytes came back\n", n, len);
 }
 
+static void reset_device(const char *name)
+{
+	time_t until = time(NULL) + PATIENCE_S;
+	struct coronet_event e;
+	size_t n;
+
+	(void)rte_eth_dev_callback_process(
+		rte_eth_dev_allocated(name), RTE_ETH_EVENT_INTR_RESET, NULL);
+	while (!__atomic_exchange_n(&has_recovered, false, __ATOMIC_RELAXED)) {
+		require(coronet_poll(group, &e, 1, &n) == CS_OK && time(NULL) < until,
+			"it is reset");
+		(void)coronet_wait(group, 10);
+	}
+}
+
+static uint16_t lent_port(void)
+{
+	return word("bond") != NULL ? BOND : LENT;
+}
+
 static void require_same(void (*describe)(char *, size_t), const char *before)
 {
 	char now[TEXT];
@@ -156,14 +200,14 @@ static void use_lent_port(bool was_given_back)
 	if (was_given_back) {
 		require(rte_eth_rx_queue_info_get(LENT, 0, &queue) == -EINVAL,
 			"no queue refers to the node's pool");
-		app_start_port(LENT);
+		app_start_port(lent_port());
 	}
-	while (number("messages=", 1) != 0 && rte_eth_rx_burst(LENT, 0, &m, 1) == 0) {
+	while (number("messages=", 1) != 0 && rte_eth_rx_burst(lent_port(), 0, &m, 1) == 0) {
 		require(time(NULL) < until, "the lent port receives");
 		(void)usleep(1000);
 	}
 	rte_pktmbuf_free(m);
-	require(rte_eth_dev_stop(LENT) == 0, "the lent port stops");
+	require(rte_eth_dev_stop(lent_port()) == 0, "the lent port stops");
 }
 
 static void *run_rounds(void *arg)
@@ -174,8 +218,8 @@ static void *run_rounds(void *arg)
 	char open[TEXT];
 
 	if (lends && word("started") == NULL && word("owned") == NULL) {
-		app_start_port(LENT); /* as after each round */
-		require(rte_eth_dev_stop(LENT) == 0, "the lent port stops");
+		app_start_port(lent_port()); /* as after each round */
+		require(rte_eth_dev_stop(lent_port()) == 0, "the lent port stops");
 	}
 	app_settings(settings, sizeof settings);
 	app_resources(resources, sizeof resources);
@@ -184,6 +228,9 @@ static void *run_rounds(void *arg)
 		bool opened = open_node();
 		if (opened) {
 			exchange();
+			if (word("reset=") != NULL) {
+				reset_device(word("reset="));
+			}
 			require_same(app_settings, settings);
 			app_resources(open, sizeof open);
 			printf("open: %s\n", open);
@@ -203,15 +250,52 @@ static void *run_rounds(void *arg)
 
 static void hold_buffer(void)
 {
+	static struct rte_mbuf *many[4000];
+	const unsigned n = sizeof many / sizeof many[0];
+	struct rte_mempool *pool;
 	struct rte_mbuf *m;
 
 	require(open_node(), "the node opens");
-	m = rte_pktmbuf_alloc(rte_mempool_lookup("coronet_frames"));
+	pool = rte_mempool_lookup("coronet_frames");
+	m = rte_pktmbuf_alloc(pool);
+	require(m != NULL && rte_pktmbuf_append(m, 77) != NULL, "a buffer is taken");
 	close_node();
-	require(m != NULL && rte_mempool_lookup("coronet_frames") == m->pool, "its pool stays");
+	require(rte_mempool_lookup("coronet_frames") == pool, "its pool stays");
+	require(open_node(), "the node opens while the buffer is held");
+	close_node();
+	require(rte_mempool_lookup("coronet_frames") == pool && m->data_len == 77,
+		"it still stays");
+	require(rte_pktmbuf_alloc_bulk(pool, many, n) == 0 && !open_node(), "too few are left");
+	rte_pktmbuf_free_bulk(many, n);
 	rte_pktmbuf_free(m);
 	require(open_node(), "the node opens again");
 	close_node();
+	require(rte_mempool_lookup("coronet_frames") == NULL, "the pool is freed in the end");
+}
+
+static void one_round(void)
+{
+	require(open_node(), "the node opens");
+	exchange();
+	close_node();
+	printf("closed: the pool %s\n",
+		rte_mempool_lookup("coronet_frames") != NULL ? "stays" : "is freed");
+}
+
+/** In the last round the application has removed the card, and the node probes it. */
+static void lend_card(const char *pci)
+{
+	struct rte_eth_dev_info info;
+
+	require(rte_dev_probe(pci) == 0 && rte_eth_dev_info_get(LENT, &info) == 0,
+		"the card is probed");
+	one_round();
+	one_round();
+	app_start_port(LENT);
+	use_lent_port(false);
+	require(rte_eth_dev_close(LENT) == 0 && rte_dev_remove(info.device) == 0,
+		"the card is closed");
+	one_round();
 }
 
 static void prepare(void)
@@ -276,9 +360,16 @@ int main(int argc, char **argv)
 		printf("DPDK runs\n");
 		return word("wait") != NULL ? pause() : open_node();
 	}
+	if (word("ended") != NULL) {
+		return rte_eal_cleanup() != 0 || open_node();
+	}
 	prepare();
 	if (word("hold") != NULL) {
 		hold_buffer();
+	} else if (word("once") != NULL) {
+		require(!open_only() || coronet_node_close(node) == CS_OK, "it closes");
+	} else if (word("card=") != NULL) {
+		lend_card(word("card="));
 	} else if (word("thread") != NULL) {
 		require(pthread_create(&thread, NULL, run_rounds, NULL) == 0, "a thread starts");
 		(void)pthread_join(thread, NULL);

@@ -82,12 +82,13 @@ static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 			"open and close the node before that call");
 		return -ESHUTDOWN;
 	}
+	/* The pools of a node that was closed go before a card is probed, which maps all memory. */
+	cn_mempool_release(&memory);
 	rc = take_interfaces(conf, errbuf, errlen);
 	if (rc == 0) {
 		rc = cn_eal_start(&prepared, errbuf, errlen);
 	}
 	if (rc == 0) {
-		cn_mempool_release(&memory); /* of an embedded node that was closed */
 		rc = memory.frames != NULL
 			     ? cn_mempool_reuse(&prepared, pool, &memory, errbuf, errlen)
 			     : cn_mempool_open(&prepared, pool, &memory, errbuf, errlen);

@@ -287,7 +287,10 @@ static void restore(const struct taken *t, struct rte_mempool *pool)
 		mac = t->mac;
 		(void)rte_eth_dev_default_mac_addr_set(t->id, &mac);
 	}
-	release_queues(t->id, pool);
+	/* A ring's queues refer to no pool, and its driver crashes if it is closed without them. */
+	if (!t->is_ring) {
+		release_queues(t->id, pool);
+	}
 	(void)rte_eth_dev_configure(t->id, 1, 1, &conf);
 }
 

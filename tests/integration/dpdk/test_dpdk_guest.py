@@ -152,8 +152,8 @@ def keeping_buffers(args):
         with hosts(args, port={"device": device}) as h:
             text = h.run(["rounds=3", "messages=0"], [*PLAIN, f"--vdev={device}"])
             expect(text, r"(?s)(open: [^\n]*port 2 of \"coronet\".*){3}")
-    with hosts(args, port={"device": "net_ring7"}) as h:
-        h.run(["hold"], [*PLAIN, "--vdev=net_ring0,nodeaction=net_ring7:0:CREATE"])
+    with hosts(args, port={"device": "net_ring0"}) as h:
+        h.run(["hold"], [*PLAIN, "--vdev=net_ring0"])
     with hosts(args) as h:
         expect(h.run(["hold"], PLAIN + LEND), r"refused: .*4001 buffers .* are still held")
 

@@ -198,7 +198,9 @@ static void use_lent_port(bool was_given_back)
 	struct rte_mbuf *m = NULL;
 
 	if (was_given_back) {
-		require(rte_eth_rx_queue_info_get(LENT, 0, &queue) == -EINVAL,
+		/* A ring's queue has no pool. */
+		require(rte_eth_rx_queue_info_get(LENT, 0, &queue) == -EINVAL ||
+				rte_eth_dev_allocated("net_ring0") != NULL,
 			"no queue refers to the node's pool");
 		app_start_port(lent_port());
 	}

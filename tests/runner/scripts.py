@@ -34,6 +34,7 @@ OTHER_SUITE = {
     "vm/test_nbd.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
     "vm/test_dpdk_bond.py": "vm-drivers",
+    "vm/test_dpdk_lent.py": "vm-drivers",
     "vm/test_vm.py": "vm-drivers",
     "vm/test_xdp.py": "vm-drivers",
 }

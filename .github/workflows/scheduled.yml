@@ -42,7 +42,7 @@ jobs:
           - swarm mutants large
           - asan tsan
           - hostile faults diagnosis dpdk system monitoring browser
-          - replicas shipped disk compat
+          - replicas eal shipped disk compat
           - interop parity gfs2 bench
           - quickstart vm vm-drivers
           - clang options arm64-syntax arm64

@@ -115,6 +115,7 @@
 	X(fenced_contender_spared, "beside a tie breaker a dropped node is back at once") \
 	X(device_vote_doubted, "beside a quorum device a dropped node is back at once") \
 	X(heavy_newcomer_claims, "a new daemon with most votes outvotes its peers") \
+	X(awaited_refused, "nodes that wake refuse one for which the others wait") \
 	X(rejoins_early, "a restarted daemon merges before its programs can be back") \
 	X(late_path_dropped, "a path that returns just after the others costs a member") \
 	X(first_quorum_is_second, "a node without quorum reports a split brain") \

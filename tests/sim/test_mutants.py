@@ -108,6 +108,7 @@ MUTANTS = {
     "fenced_contender_spared": "Q11",
     "device_vote_doubted": "Q11",
     "heavy_newcomer_claims": "Q2",
+    "awaited_refused": "Q2",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "incumbent_ignored": "Q1",

@@ -248,6 +248,14 @@ static bool has_just_left(const struct cn_detector *d, const struct cn_detector_
 	return !cn_detector_is_counted(d) && d->rule.ring_seq == (uint32_t)node->left_seq;
 }
 
+/** A chosen node that has lost quorum too waits for the rest of the last quorum (regroup.h). If we
+ * refused that rest meanwhile, it would wait in vain, and the ring would then form without it. */
+static bool awaits_others(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return cn_detector_is_patient(d) && cn_detector_gave_way(d, node) &&
+	       !CN_MUTANT(awaited_refused);
+}
+
 static bool is_committed(const struct cn_detector *d)
 {
 	bool gave_way = false;
@@ -255,7 +263,8 @@ static bool is_committed(const struct cn_detector *d)
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (!cn_node_set_has(&d->choice, i)) {
 			gave_way |= has_just_left(d, &d->node[i]);
-		} else if (!cn_detector_has_decided(d, i) || d->node[i].hold_down.failed) {
+		} else if (!cn_detector_has_decided(d, i) || d->node[i].hold_down.failed ||
+			   awaits_others(d, &d->node[i])) {
 			return false;
 		}
 	}

@@ -277,6 +277,30 @@ static void play_unheard_newcomer(struct cn_untidy *u)
 	}
 }
 
+/** Half of the ring pauses until the other half has dropped it, and wakes node by node. Node 3 is
+ * the last to hear node 2. All four have quorum soon. */
+static void play_half_wakes_apart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t turn = 0; turn < 12; turn++) {
+		cn_ns first = o->patience + o->interval * (turn % 3 + 1) / 2;
+		cn_ns second = first + o->interval * 5 / 3;
+
+		cn_untidy_freeze(u, NODE_1, first);
+		cn_untidy_freeze(u, NODE_2, second);
+		pass(u, second - 1);
+		if (turn >= 6) {
+			cn_untidy_freeze(u, NODE_3, o->interval / (turn < 9 ? 32 : 6));
+		} else {
+			cn_untidy_lose(u, NODE_2, NODE_3, 100, o->interval / (turn < 3 ? 32 : 6));
+		}
+		pass(u, 4 * o->interval);
+		expect_quorum(u, all_nodes(u));
+		pass(u, 2 * o->silence);
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -310,6 +334,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(slow_merge_after_pause, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(slow_merge_after_pause, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(unheard_newcomer, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(half_wakes_apart, 4, CN_UNTIDY_MAJORITY, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

@@ -198,8 +198,19 @@ def af_xdp(args):
         return text
 
 
+def sealed_ways(run):
+    """The ports and directions of the long packets in a capture, which must have no plaintext. The
+    reader stalls, so that late copies would be plaintext."""
+    proc = capture.start(run, "-w", "-", "-c", 6000, stdout=subprocess.PIPE)
+    capture.let_pass(run, 6000)
+    data = proc.stdout.read()
+    capture.end(proc)
+    expect(capture.TEXT[:16] not in data, "the capture has plaintext")
+    return {(p.port, p.direction) for p in capture.parse(data).packets if p.length > 1000}
+
+
 def keyed(cls, gcm):
-    """knet opens and seals in place. The reader stalls, so that late copies would be plaintext."""
+    """knet opens and seals in place."""
     def part(args):
         kind = cls.of_build(args.build)
         kind.second["idle"] = "block"
@@ -209,14 +220,10 @@ def keyed(cls, gcm):
             run.up()
             vsrun.wait_for(lambda: run.figures(1)["dpdk.1.rx_packets"] > 10, 60, "no second link")
             with capture.flood(run):
-                proc = capture.start(run, "-w", "-", "-c", 6000, stdout=subprocess.PIPE)
-                capture.let_pass(run, 6000)
-                data = proc.stdout.read()
-                capture.end(proc)
-                expect(capture.TEXT[:16] not in data, "the capture has plaintext")
-                expect_equal("ways of the flood", {(p.port, p.direction) for p in
-                                                   capture.parse(data).packets if p.length > 1000},
-                             {(f"port{n}", d) for n in (0, 1) for d in (capture.IN, capture.OUT)})
+                # A few milliseconds may have the messages of one sender only.
+                unseen = {(f"port{n}", d) for n in (0, 1) for d in (capture.IN, capture.OUT)}
+                vsrun.wait_for(lambda: unseen.difference_update(sealed_ways(run)) or not unseen,
+                               60, "a port or a direction of the flood is never captured")
                 got = capture.finish(*capture.start_file(run, "--port", 1, "-c", 100))
                 expect_equal("ports", got.ports, ["port1"])
             expect_equal("AES-GCM is used", run.figures(1)["knet.rx_gcm"] > 0, gcm == "yes")

@@ -169,13 +169,37 @@ static void print_pool(struct rte_mempool *m, void *f)
 	(void)fprintf(f, ", pool %s", m->name);
 }
 
+/** A thread that has been joined stays listed while it exits, which its flags show. */
+static size_t count_threads(void)
+{
+	const unsigned exiting = 0x4; /* the kernel's PF_EXITING */
+	size_t n = 0;
+	glob_t g;
+
+	require(glob("/proc/self/task/*/stat", 0, NULL, &g) == 0,
+		"glob"); // NOLINT(concurrency-mt-unsafe)
+	for (size_t i = 0; i < g.gl_pathc; i++) {
+		FILE *f = fopen(g.gl_pathv[i], "re");
+		unsigned flags = exiting;
+
+		if (f != NULL) {
+			/* NOLINTNEXTLINE(cert-err34-c): the kernel has written it */
+			(void)!fscanf(f, "%*d (%*[^)]) %*c %*d %*d %*d %*d %*d %u", &flags);
+			(void)fclose(f);
+		}
+		n += (flags & exiting) == 0;
+	}
+	globfree(&g);
+	return n;
+}
+
 void app_resources(char *ret, size_t cap)
 {
 	FILE *f = fmemopen(ret, cap, "w");
 
 	require(f != NULL, "fmemopen");
-	(void)fprintf(f, "%zu descriptors, %zu threads", count_files("/proc/self/fd/*"),
-		count_files("/proc/self/task/*"));
+	(void)fprintf(
+		f, "%zu descriptors, %zu threads", count_files("/proc/self/fd/*"), count_threads());
 	for (uint16_t port = 0; port < RTE_MAX_ETHPORTS; port++) {
 		struct rte_eth_dev_owner owner = {0};
 		struct rte_ether_addr mac;

@@ -83,14 +83,16 @@ static int check_vmbus(const char *device, char *errbuf, uint32_t errlen)
 		return -ENODEV;
 	}
 	(void)snprintf(path + len, sizeof path - (size_t)len, "/driver");
-	if (readlink(path, target, sizeof target - 1) > 0 &&
-		strcmp(basename(target), "uio_hv_generic") == 0) {
+	const char *slash =
+		readlink(path, target, sizeof target - 1) > 0 ? strrchr(target, '/') : NULL;
+	const char *driver = slash != NULL ? slash + 1 : "no driver";
+	if (strcmp(driver, "uio_hv_generic") == 0) {
 		return 0;
 	}
 	(void)snprintf(errbuf, errlen,
 		"device %.36s: it is bound to %s; bind it for DPDK with `driverctl -b vmbus "
 		"set-override %.36s uio_hv_generic`",
-		device, target[0] != '\0' ? basename(target) : "no driver", device);
+		device, driver, device);
 	return -EBUSY;
 }
 

@@ -53,7 +53,8 @@ void cn_rdma_repair_event(struct cn_rdma_cm *m, enum rdma_cm_event_type type, cn
 
 void cn_rdma_repair_unstopped(struct cn_rdma_cm *m, cn_ns now)
 {
-	if (m->port->shared && m->repair == CN_RDMA_WORKS) {
+	/* An iWARP driver also refuses a sound queue pair that is already closing. */
+	if (m->port->shared && !m->port->iwarp && m->repair == CN_RDMA_WORKS) {
 		cn_rdma_report_add(&m->report,
 			"%s cannot stop a queue pair: the port is reopened; see the kernel's log",
 			m->port->ctx->device->name);

@@ -121,6 +121,20 @@ static void stop__message_half_received__buffer_returns(void **state)
 	}
 }
 
+/* Chelsio's driver refuses that for a sound queue pair whose peer is closing it. */
+static void stop__refused_on_iwarp__port_stays_open(void **state)
+{
+	(void)state;
+	fabric.iwarp = true;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	fabric.fail[FABRIC_MODIFY] = 1;
+	fabric_async_qp(0, IBV_EVENT_QP_FATAL, IBV_QPT_RC);
+	bed_turn(1000);
+	assert_int_equal(fabric.fail[FABRIC_MODIFY], 0);
+	assert_int_equal(bed_connected(1), 1);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 0);
+}
+
 static void stop__refused_with_a_message_half_received__buffer_returns(void **state)
 {
 	static const enum ibv_qp_type types[] = {IBV_QPT_RC, IBV_QPT_UD};
@@ -569,6 +583,7 @@ int main(void)
 		CASE(receive_queues__own_one_not_filled__filled_later),
 		CASE(receive_queues__any_number_of_nodes__memory_bounded),
 		CASE(stop__message_half_received__buffer_returns),
+		CASE(stop__refused_on_iwarp__port_stays_open),
 		CASE(stop__refused_with_a_message_half_received__buffer_returns),
 		CASE(revive__refused_at_the_node_that_is_asked__connected_again),
 		CASE(stop__last_receive_never_reported__ends_anyway),

@@ -431,3 +431,12 @@ int cn_bond_add(struct cn_dpdk_port *p, const struct cn_card *card)
 	set_primary(p);
 	return 0;
 }
+
+void cn_bond_give_back(struct cn_dpdk_port *p, const struct cn_card *card)
+{
+	uint32_t phase = __atomic_load_n(&card->reset.phase, __ATOMIC_RELAXED);
+
+	if (p->bond.n_named == 0 && (phase == CN_RESET_REQUESTED || phase == CN_RESET_PAUSED)) {
+		(void)p->bond.call.member_add(p->id, card->id); /* DPDK's log has a failure */
+	}
+}

@@ -113,4 +113,8 @@ void cn_bond_remove(struct cn_dpdk_port *p, const struct cn_card *card);
  */
 CN_MUST_CHECK int cn_bond_add(struct cn_dpdk_port *p, const struct cn_card *card);
 
+/** Puts a member whose reset has not ended back into an application's stopped bond. @role control
+ */
+void cn_bond_give_back(struct cn_dpdk_port *p, const struct cn_card *card);
+
 #endif

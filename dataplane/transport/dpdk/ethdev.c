@@ -593,6 +593,7 @@ void cn_ethdev_close(struct cn_dpdk_port *p)
 		const struct cn_card *card = &p->card[i];
 		if (p->is_bond) {
 			(void)rte_eth_dev_stop(card->id); /* it may be outside the bond */
+			cn_bond_give_back(p, card);
 		}
 		if (card->kernel_mtu != 0 && (card->kernel_mtu != p->dev.mtu || p->is_bond)) {
 			(void)rte_eth_dev_set_mtu(card->id, (uint16_t)card->kernel_mtu);

@@ -5,6 +5,7 @@ after each close that the application's DPDK is as before."""
 
 import contextlib
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -130,14 +131,23 @@ def bond(args):
 
 
 def own_bond(args):
-    """The application has made the bond. Its member comes back as the bond does."""
+    """The application has made the bond. Its member comes back as the bond does, also from a
+    reset that has not ended."""
     with hosts(args, port={"device": "net_bonding0"}) as h:
         h.start_echo()
         version = subprocess.run(["pkg-config", "--modversion", "libdpdk"], capture_output=True,
                                  text=True, check=True).stdout
         key = "member" if tuple(map(int, version.split(".")[:2])) >= (23, 11) else "slave"
         made = f"--vdev=net_bonding0,mode=1,{key}=net_af_packet0"
-        return counted(rounds(args, h, ["bond"], [*PLAIN, *LEND, made], 'port 3 of "coronet"'))
+        eal = [*PLAIN, *LEND, made]
+        faults = h.cluster.nodes[1].dir
+        pathlib.Path(faults, "stuck.net_af_packet0").touch()
+        text = h.output(["env", f"LD_PRELOAD={h.program('libcard_faults.so')}",
+                         f"CORONET_TEST_CARD_FAULTS={faults}",
+                         *h.argv(1, "bond", "reset=net_af_packet0", "stuck", "--", *EAL, *OWN_PORTS,
+                                 *eal)])
+        expect(text, "requests a reset", "closed: heap")
+        return counted(rounds(args, h, ["bond"], eal, 'port 3 of "coronet"'))
 
 
 def af_xdp(args):

@@ -15,6 +15,7 @@
  *     owned        give port 2 an owner; started: start it
  *     bond         lend port 3, a bond whose member is port 2
  *     reset=NAME   let that device request a reset in each round
+ *     stuck        that reset fails, so close the node a second after the request
  *     hold         keep buffers of the node's beyond its close, as virtio or a ring's far end does
  *     card=PCI     probe that card, lend it twice, use it, and close it
  *     once         only open and close the node
@@ -167,7 +168,10 @@ static void reset_device(const char *name)
 
 	(void)rte_eth_dev_callback_process(
 		rte_eth_dev_allocated(name), RTE_ETH_EVENT_INTR_RESET, NULL);
-	while (!__atomic_exchange_n(&has_recovered, false, __ATOMIC_RELAXED)) {
+	for (time_t end = time(NULL) + 2;
+		word("stuck") != NULL
+			? time(NULL) < end
+			: !__atomic_exchange_n(&has_recovered, false, __ATOMIC_RELAXED);) {
 		require(coronet_poll(group, &e, 1, &n) == CS_OK && time(NULL) < until,
 			"it is reset");
 		(void)coronet_wait(group, 10);

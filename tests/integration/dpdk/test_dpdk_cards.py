@@ -148,6 +148,7 @@ class OnLargePages(netns.CoronetDpdk):
         root = os.path.join(node.dir, "host")
         os.makedirs(f"{root}/mm/hugepages/hugepages-524288kB")
         for path, text in (("mm/hugepages/hugepages-524288kB/free_hugepages", "1\n"),
+                           ("mm/hugepages/hugepages-524288kB/nr_hugepages", "1\n"),
                            ("meminfo", "HugePages_Total:       1\nHugepagesize:     524288 kB\n")):
             with open(f"{root}/{path}", "w", encoding="ascii") as f:
                 f.write(text)

@@ -3,8 +3,8 @@
  * What this process may do. Each answer comes from trying, because its user and its capabilities
  * mean little in a container: root in a user namespace has them all, and none counts on the host.
  */
-#ifndef CN_PRIVILEGES_H
-#define CN_PRIVILEGES_H
+#ifndef CN_PROCESS_PRIVILEGES_H
+#define CN_PROCESS_PRIVILEGES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -14,8 +14,8 @@ import containers
 import vsrun
 
 TREE = os.path.dirname(os.path.dirname(containers.HERE))
-PREVIOUS_VERSION = "0.5.0"
-PREVIOUS_COMMIT = "74fd4c2351544feae6792e29506e03edbab28bb9"
+PREVIOUS_VERSION = "0.6.0"
+PREVIOUS_COMMIT = "35d324b24eb253701409d7548c749b1d39fc2021"
 STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
 PREFIX = "/opt/coronet"
 APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"

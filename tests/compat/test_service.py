@@ -41,12 +41,13 @@ def built(args, name, *more):
 
 
 def upgrade(args):
-    """The release's programs. One client has the release's library, and the other today's."""
-    def restart(*nodes):
+    """The release's programs. One client has the release's library, and the other today's.
+    The group also goes back to the newest release, with its sessions open."""
+    def restart(tree, *nodes):
         group.kill(*nodes)
         group.cluster.kill(*nodes)
         for node in nodes:
-            group.cluster.nodes[node].kind = args.new.kind()
+            group.cluster.nodes[node].kind = tree.kind()
         group.start(*nodes)
         group.whole()
 
@@ -60,8 +61,11 @@ def upgrade(args):
         group.start_clients()
         group.whole()
         for node in group.nodes:
-            restart(node)
-        restart(*group.nodes)
+            restart(args.new, node)
+        restart(args.new, *group.nodes)
+        if args.old.name == release.NEWEST:
+            for node in group.nodes:
+                restart(args.old, node)
         return group.verdict()
 
 

@@ -217,6 +217,35 @@ def killed(g, build):
     return served
 
 
+def restart(r, writers, i):
+    """Restarts a node's daemon and replica, in the release that r.old has for it, and writes."""
+    durable_book.kill_all([writers[i]])
+    r.daemons[i].signal(signal.SIGTERM)
+    r.daemons[i].wait(60)
+    r.start(i)
+    r.form()
+    writers[i] = r.writer(i)
+    write(writers[i], 2)
+
+
+def there_and_back(g, args):
+    """From the newest release to today's version and back, node by node. That release has bulk
+    connections too, so each restarted node must get one to every peer."""
+    r = Ring(g, args.build, "there-and-back", GCM)
+    old = release.beside(args, release.NEWEST).old
+    r.old = dict.fromkeys(NODES, old)
+    r.up()
+    writers = {i: r.writer(i) for i in NODES}
+    write(writers[1], 1)
+    for i in (*NODES, *NODES):
+        if r.old.pop(i, None) is None:
+            r.old[i] = old
+        restart(r, writers, i)
+        r.wait_stat(i, "bulk_connected", len(NODES) - 1)
+    r.end(writers.values())
+    ended_well(r)
+
+
 def upgrade(g, args, version, cipher):
     """Daemons and replicas are upgraded node by node. Old and new ones write at each stage."""
     r = Ring(g, args.build, f"upgrade-{version}-{cipher}", cipher)
@@ -225,14 +254,8 @@ def upgrade(g, args, version, cipher):
     writers = {i: r.writer(i) for i in NODES}
     write(writers[1], 1)
     for i in NODES:
-        durable_book.kill_all([writers[i]])
-        r.daemons[i].signal(signal.SIGTERM)
-        r.daemons[i].wait(60)
         del r.old[i]
-        r.start(i)
-        r.form()
-        writers[i] = r.writer(i)
-        write(writers[i], 2)
+        restart(r, writers, i)
         r.wait_stat(i, "bulk_connected", i - 1)
         if r.old:
             write(writers[3], 2)
@@ -272,7 +295,8 @@ def parts(g, args):
     return (short
             + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
                for cipher in (CBC, GCM)]
-            + [("streams, filtered beside 0.5.0", lambda: filtered(g, args))]
+            + [("streams, filtered beside 0.5.0", lambda: filtered(g, args)),
+               (f"streams, from {release.NEWEST} and back", lambda: there_and_back(g, args))]
             + [(f"streams, upgrade from {version}, {cipher}",
                 lambda v=version, c=cipher: upgrade(g, args, v, c))
                for version, cipher in (("0.5.0", CLEAR), ("0.5.0", CBC), ("0.5.0", GCM),

@@ -62,6 +62,10 @@ def there_and_back(disk, args, commit, on_devices):
         volumes.expect_alarms(1, len(on_devices), 0)
 
 
+def release_0_6_0(disk, args):
+    there_and_back(disk, args, "35d324b2", [2])
+
+
 def release_0_5_0(disk, args):
     there_and_back(disk, args, "74fd4c23", [2])
 
@@ -72,8 +76,8 @@ def release_0_4_0(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
-                       for function in (release_0_5_0, *[release_0_4_0] * args.full)])
+    releases = [release_0_6_0, release_0_5_0, *[release_0_4_0] * args.full]
+    vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])
 
 
 if __name__ == "__main__":

@@ -34,6 +34,13 @@ def screenshots(args, page, name):
     page.screenshot(f"{path}.png")
 
 
+def fill_charts(args, server, points):
+    """The long form waits for so many points of the timeline, which gains one a second."""
+    if args.full:
+        vsrun.wait_for(lambda: len(server.json("/timeline.json")["points"]) > points, 120,
+                       "the timeline does not grow")
+
+
 def check_events(page, server):
     """No script has failed or been blocked, no dialog has opened, no other host was asked."""
     for event in page.events:
@@ -53,9 +60,7 @@ def faults(args):
         with Page(server.url) as page:
             page.wait_text("#figures", "5of 5")
             page.wait_text("#latency .line", "")
-            if args.full:  # the charts fill
-                vsrun.wait_for(lambda: len(server.json("/timeline.json")["points"]) > 25, 120,
-                               "the timeline does not grow")
+            fill_charts(args, server, 25)
             screenshots(args, page, "healthy")
             run.cluster.kill(5)
             page.wait_text('#ring .absent[data-node="5"]', "died")
@@ -173,15 +178,36 @@ def service(args):
             expect(not page.texts("main script, main img"), "a name has become an element")
             g.admin(1, "retire", NAME)
             page.wait_text("#verdict", "Healthy")
-            if args.full:  # the charts fill
-                vsrun.wait_for(lambda: len(server.json("/timeline.json")["points"]) > 40, 120,
-                               "the timeline does not grow")
+            fill_charts(args, server, 40)
             screenshots(args, page, "service")
             load.kill()
             g.kill(*g.nodes)
             page.wait_text("#verdict", "Group absent")
             page.wait_text("#commits .legend", "committed0")
             screenshots(args, page, "absent")
+            check_events(page, server)
+
+
+def degraded(args):
+    """A service goes on without a dead node and beside a broken path. The long form's screenshot
+    is the manual's live-page.png."""
+    with Chain(args, nodes=5, rate=0, totem={"token": 3000}, extra=served.VOTEQUORUM) as g, \
+            Server(args.build, g.cluster.nodes[1].run_dir) as server:
+        g.start()
+        g.whole()
+        load = Load(g, count=10 ** 9, open=4)
+        with Page(server.url) as page:
+            page.wait_text("#replicas .group", "5 of 5 copies")
+            fill_charts(args, server, 45)
+            g.kill(5)
+            g.cluster.kill(5)
+            page.wait_text("#replicas .group", "4 of 5 copies")
+            g.cluster.cut(4, 2)
+            page.wait_text('#matrix .broken[data-from="4"][data-to="2"]', "broken")
+            page.wait_text("#replicas .group", "3 of 5 copies")
+            page.wait_text("#verdict", "Degraded")
+            screenshots(args, page, "degraded")
+            load.kill()
             check_events(page, server)
 
 
@@ -236,4 +262,4 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [("faults", faults), ("names", names), ("similar", similar_names),
                  ("links", links), ("replicas", replicas), ("service", service), ("folded", folded),
-                 ("refusals", refusals), size(1), size(12), size(32)])
+                 ("degraded", degraded), ("refusals", refusals), size(1), size(12), size(32)])

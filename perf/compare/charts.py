@@ -1,38 +1,41 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Which figures the plots show, and the list of where peers are ahead."""
+"""Which figures the plots show, and the list of where other systems are ahead."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
-from section import CORONET, COROSYNC, P50, P99
-from sections import aeron, corosync, failover, large, leader, replicas
+from section import CORONET, COROSYNC, P50, P99, Arrivals
+from sections import aeron, arrivals, corosync, failover, large, leader, replicas
 from tables import lead, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
-          "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
+          "libraft": plot.Series("libraft", "green"), "etcd": plot.Series("etcd", "grey"),
+          "aeron": plot.Series("Aeron on sockets", "purple")}
 SERIES["aeron-driver"] = SERIES["aeron"]
-SERIES["etcd"] = plot.Series("etcd", "grey")
 
 
 @dataclass(frozen=True)
 class Pair:
-    """A figure of Coronet's beside a peer's."""
+    """A figure of Coronet's beside another system's."""
 
     title: str
     detail: str
     section: str
     case: str
     figure: str
-    peer: str = COROSYNC
+    other: str = COROSYNC
     system: str = CORONET
 
     def cells(self, results: Results) -> tuple[Cell, Cell]:
-        """The peer's, and Coronet's."""
+        """The other system's, and Coronet's."""
         sheet = results.get(self.section, Sheet())
-        return (sheet.cell(self.case, self.peer, self.figure),
+        return (sheet.cell(self.case, self.other, self.figure),
                 sheet.cell(self.case, self.system, self.figure))
+
+    def amounts(self, results: Results) -> list[str]:
+        return [amount(cell, self.figure) for cell in self.cells(results)]
 
     def ratio(self, results: Results) -> float | None:
         """How many times better Coronet is."""
@@ -44,105 +47,128 @@ class Pair:
         return verdict(ours, theirs, self.figure, "faster", slower)
 
 
-DURABLE = [
-    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
-    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft")]
+ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
+FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
+          for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
+KILL = Pair("pause after kill -9", "short patience", "failover", failover.KILLED_BY_DEFAULT,
+            failover.PAUSE)
+AT_RANDOM = [Pair(senders, rate, "arrivals", arrivals.title(Arrivals(rates)), P50, "aeron", "xdp")
+             for senders, rate, rates in (("one sender", "200/s", (200, 0)),
+                                          ("one sender", "10,000/s", (10000, 0)),
+                                          ("two senders", "20,000/s each", (20000, 20000)))]
 
-HEADLINE = [
-    Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
-         MESSAGES),
-    Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
-    Pair("A daemon is killed", "pause, short patience", "failover", failover.KILLED_BY_DEFAULT,
+# A plot has either times or rates, so that a longer bar means the same in all its rows.
+ON_XDP = "Coronet on AF_XDP"
+TIMES = [
+    ROUND_TRIP, KILL,
+    Pair("pause for a silent host", "short patience", "failover", failover.on(3, failover.SILENT),
          failover.PAUSE),
-    Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
-         MEGABYTES),
-    Pair("A host falls silent", "pause, short patience", "failover",
-         failover.on(3, failover.SILENT), failover.PAUSE),
-    *DURABLE,
-    Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
-         "aeron-driver", "daemon"),
-    Pair("AF_XDP: an answer", "64 B, embedded, median", "xdp", aeron.ROUND_TRIP, P50, "aeron",
-         "embedded")]
+    replace(AT_RANDOM[1], title="one way, at random times", detail=ON_XDP),
+    Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
+    Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
+    Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft"),
+    Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")]
+RATES = [
+    *FLOODS,
+    Pair("throughput, 64 B", ON_XDP, "xdp", "64 B", MESSAGES, "aeron", "embedded"),
+    Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE, "libraft")]
 
-# The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
-# It takes lead(); or, for a pause, {theirs} and {ours}. It must make sense without the others.
+# The strongest cases of other systems. Each title is a sentence, which is shown while that system
+# is ahead. It takes lead(), or {theirs} and {ours}. It must make sense without the others.
 CONTESTED = [
-    Pair("Through a bridge, Aeron's invoker answers {} faster than an embedded node on sockets", "",
+    Pair("On kernel sockets, Aeron's round trip is {} faster than an embedded node's", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
-    Pair("At the 99th percentile, Aeron's invoker answers {} faster on kernel sockets", "",
+    Pair("On kernel sockets, Aeron's round trip is {} faster at the 99th percentile", "",
          "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
-    Pair("Aeron's driver process, which yields, answers {} faster than Coronet's sleeping daemon",
+    Pair("Aeron's polling driver answers {} faster than Coronet's sleeping daemon",
          "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
+    Pair("Aeron delivers messages at random times {} faster than Coronet on kernel sockets", "",
+         "arrivals", AT_RANDOM[-1].case, P50, "aeron", "sockets"),
     Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
          "rates", aeron.flood("1 KB"), MESSAGES, "aeron-multicast", "embedded"),
-    *(Pair("Where Coronet has no segmentation offload, Aeron with multicast and IP fragments sends "
-           f"{size} {{}} faster", "", "rates", aeron.flood(size), MESSAGES, "aeron-multicast",
-           "embedded-no-offload") for size in ("1 KB", "64 KB")),
-    Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
+    *(Pair(f"With multicast and IP fragments, Aeron sends {size} messages {{}} faster than Coronet "
+           "without segmentation offload", "", "rates", aeron.flood(size), MESSAGES,
+           "aeron-multicast", "embedded-no-offload") for size in ("1 KB", "64 KB")),
+    Pair("libraft commits a single write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
-    Pair("libraft commits a lone write {} faster than embedded replicas", "",
+    Pair("libraft commits a single write {} faster than embedded replicas", "",
          "durable", replicas.ONE, P50, "libraft", "embedded"),
-    Pair("At the 99th percentile, libraft commits a lone write {} faster", "",
+    Pair("At the 99th percentile, libraft commits a single write {} faster", "",
          "durable", replicas.ONE, P99, "libraft"),
     Pair("Without a sync, libraft's 99th percentile is {} lower", "",
          "durable-variants", replicas.UNSYNCED, P99, "libraft"),
-    Pair("When the leader's host falls silent, etcd commits again after {theirs} and Coronet after "
-         "{ours}, with default timeouts and the short patience", "",
-         "leader", leader.SILENT, replicas.PAUSE, "etcd"),
-    Pair("In an idle ring of 32 nodes, Corosync sends {} fewer bytes, as Coronet adds heartbeats",
+    Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet with the short "
+         "patience after {ours}", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
+    Pair("In an idle cluster of 32, a Corosync node sends {theirs}, Coronet's {ours}",
          "", "large", "32 nodes", large.IDLE_SENT),
     Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
          "", "large", "32 nodes", large.IDLE_CPU)]
 
 
-def unit(figure: str) -> str:
-    return split_unit(figure)[1].replace("us", "µs")
+def with_unit(value: float, figure: str) -> str:
+    unit = split_unit(figure)[1].replace("us", "µs")
+    if unit == "Mbit/s" and value < 1:
+        value, unit = value * 1e3, "kbit/s"
+    return number(value) + ("/s" if unit == "1/s" else f" {unit}")
 
 
-def peers_ahead(results: Results, most: int | None = None) -> str:
-    """A list of the cases in which a peer leads, the furthest first."""
+def amount(cell: Cell, figure: str) -> str:
+    """The median with its unit, or why there is none."""
+    return (str(cell) or "not measured") if cell.median is None else with_unit(cell.median, figure)
+
+
+def others_ahead(results: Results, each_once: bool = False) -> str:
+    """A list of the cases in which another system leads, the furthest first. each_once: only the
+    best case of each system."""
     ahead = []
     for pair in CONTESTED:
-        theirs, ours = pair.cells(results)
-        if (ratio := pair.ratio(results)) and ratio < 1 and (by := lead(ours, theirs)):
-            ahead.append((ratio, pair.title.format(
-                by, theirs=f"{theirs} {unit(pair.figure)}",
-                ours=f"{ours} {unit(pair.figure)}")))
-    return "\n".join(f"- {sentence}." for _, sentence in sorted(ahead)[:most])
+        if (ratio := pair.ratio(results)) and ratio < 1 and (by := lead(*pair.cells(results))):
+            theirs, ours = pair.amounts(results)
+            ahead.append((ratio, pair.other.partition("-")[0],
+                          pair.title.format(by, theirs=theirs, ours=ours)))
+    shown: dict[str, str] = {}
+    for _, system, sentence in sorted(ahead):
+        shown.setdefault(system if each_once else sentence, f"- {sentence}.")
+    return "\n".join(shown.values())
 
 
 def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
-    return plot.Bar(series, value, f"{number(value)} {unit(figure)}", remark)
+    return plot.Bar(series, value, with_unit(value, figure), remark)
 
 
-def headline_bars(results: Results) -> str | None:
+def pair_bars(results: Results, title: str, pairs: list[Pair]) -> str | None:
     groups = {}
-    for pair in HEADLINE:
+    for pair in pairs:
         theirs, ours = pair.cells(results)
         if theirs.median and ours.median:
             groups[pair.title, pair.detail] = [
-                bar(SERIES[pair.peer], theirs.median, pair.figure),
+                bar(SERIES[pair.other], theirs.median, pair.figure),
                 bar(SERIES[CORONET], ours.median, pair.figure, pair.verdict(results, "slower"))]
-    return plot.bars("Coronet beside its peers, on virtual devices",
-                     "AF_XDP: two nodes. The rest: three, on kernel sockets.",
-                     groups) if groups else None
+    return plot.bars(title, "Medians, on virtual devices. Beside Aeron, two nodes; otherwise "
+                     "three, on kernel sockets.", groups) if groups else None
+
+
+def time_bars(results: Results) -> str | None:
+    return pair_bars(results, "Latency and failover: shorter is better", TIMES)
+
+
+def rate_bars(results: Results) -> str | None:
+    return pair_bars(results, "Throughput: longer is better", RATES)
 
 
 def aeron_bars(results: Results) -> str | None:
     ours = {"embedded": plot.Series("Coronet, embedded", "blue"),
             "embedded-no-offload": plot.Series("the same without offload", "grey")}
-    shown = [(("A peer's answer", "shorter is better"), "answer", aeron.ROUND_TRIP, P50)]
-    shown += [((aeron.flood(size), "longer is better"), "rates", aeron.flood(size), MESSAGES)
-              for size in SIZES]
-    groups = {}
-    for title, section, case, figure in shown:
-        sheet = results.get(section, Sheet())
-        settings = aeron.AERONS if section == "rates" else ("aeron",)
-        values = {SERIES["aeron"]: max(sheet.cell(case, s, figure).median or 0 for s in settings),
-                  **{series: sheet.cell(case, s, figure).median or 0 for s, series in ours.items()}}
-        if bars := [bar(series, value, figure) for series, value in values.items() if value]:
-            groups[title] = bars
-    return plot.bars("Coronet beside Aeron", "Medians, on links that carry one packet at a time. "
+    sheet, groups = results.get("rates", Sheet()), {}
+    for size in SIZES:
+        rates = {system: sheet.cell(aeron.flood(size), system, MESSAGES).median or 0
+                 for system in (*aeron.AERONS, *ours)}
+        values = {SERIES["aeron"]: max(rates[system] for system in aeron.AERONS),
+                  **{series: rates[system] for system, series in ours.items()}}
+        if bars := [bar(series, value, MESSAGES) for series, value in values.items() if value]:
+            groups[size, "to two receivers"] = bars
+    return plot.bars("Throughput on kernel sockets: longer is better",
+                     "Medians, on links that carry one packet at a time. "
                      "Aeron's rate is that of its best setting.", groups) if groups else None
 
 
@@ -194,7 +220,8 @@ def large_lines(results: Results) -> str | None:
 
 
 # By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
-CHARTS = {"headline": ("Coronet beside Aeron, Corosync, etcd and libraft", headline_bars),
+CHARTS = {"times": ("Latency and failover beside other systems", time_bars),
+          "rates": ("Throughput beside other systems", rate_bars),
           "aeron": ("Coronet beside Aeron", aeron_bars),
           "load": ("Latency against offered load", load_lines),
           "large": ("Large clusters on one machine", large_lines),

@@ -1,108 +1,49 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The figures of the README: a row for each transport, replicas, and where peers are ahead."""
-
-from dataclasses import dataclass
+"""The figures of the README. A row of its tables comes from one section, in which the systems took
+turns, so its figures compare. The marks of a wide spread are left to the manual."""
 
 import charts
 import tables
-from cpg_load import MEGABYTES, MESSAGES
-from results import SPREAD_MAX, Results, Sheet
-from section import CORONET, COROSYNC, P50
-from sections import SECTIONS, bulk, bypass, corosync, failover, rdma_daemons, xdp
-
-# How many of the cases in which a peer is ahead are named.
-DEFEATS = 3
-
-# The titles of the columns, and their figures.
-COLUMNS = {"an answer (64 B, median)": P50, "short messages (64 B)": MESSAGES,
-           "long encrypted ones (64 KB)": MEGABYTES,
-           "a killed daemon (no delivery)": failover.PAUSE}
+from charts import Pair
+from results import Results, Sheet
 
 
-@dataclass(frozen=True)
-class Row:
-    title: str
-    sources: list[tuple[str, str]]  # a section and its case, for each of COLUMNS
-    system: str = CORONET
-
-    @property
-    def name(self) -> str:
-        return self.title.replace("*", "").partition(",")[0]
+def row(results: Results, pair: Pair, *before: str) -> list[str]:
+    """before: further systems of the pair's case, whose figures come first."""
+    sheet = results.get(pair.section, Sheet())
+    cells = [sheet.cell(pair.case, system, pair.figure)
+             for system in (*before, pair.other, pair.system)]
+    return [f"{pair.title}, {pair.detail}", *(charts.amount(cell, pair.figure) for cell in cells),
+            pair.verdict(results, "**slower**")]
 
 
-ON_SOCKETS = [("default", corosync.ANSWER.name), ("default", corosync.ONE_SENDER["64 B"].name),
-              ("default", corosync.ONE_SENDER["64 KB"].name),
-              ("failover", failover.KILLED_BY_DEFAULT)]
-ROWS = [
-    Row("Corosync", ON_SOCKETS, COROSYNC),
-    Row("**Kernel UDP**", ON_SOCKETS),
-    Row("**DPDK**, poll mode", [("dpdk", bypass.ROUND_TRIP), ("dpdk", bypass.FLOOD),
-                                ("bulk", bulk.HEADLINE), ("kills", xdp.DAEMON_KILLED)]),
-    Row("**RDMA**, emulated", [("rdma-daemons", case) for case in (
-        corosync.ANSWER.name, rdma_daemons.SHORT.name, rdma_daemons.LONG.name, failover.KILLED)])]
-
-CONDITIONS = (
-    "All nodes share {cpus}. Only the first two rows compare: three daemons with one "
-    "configuration, all encrypted. DPDK is two embedded nodes on the virtual device memif; its "
-    "kill is of a daemon on AF_XDP. RDMA is three daemons on soft RoCE in an emulated QEMU guest, "
-    "which shows that it works, not how fast a card is. DPDK and RDMA encrypt only long messages, "
-    "with AES-GCM. Coronet's kills have `patience: short`; under Corosync's name it waits as long "
-    "as Corosync.")
+def beside_corosync(results: Results) -> str:
+    """The pause stands outside the table because it has no ratio: Corosync's is a timeout."""
+    table = [["kernel UDP, three nodes, one configuration, encrypted", "Corosync", "Coronet",
+              "ratio"], *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS))]
+    theirs, ours = charts.KILL.amounts(results)
+    return (f"{tables.markdown(table)}\n\nThe pause after `kill -9` is {ours}, and Corosync's "
+            f"{theirs}. That needs `patience: short`, which `coronet init` writes; a migrated "
+            "cluster keeps Corosync's timeouts.")
 
 
-def cell(results: Results, name: str, case: str, system: str, figure: str) -> str:
-    """Empty if there is no figure."""
-    sheet = results.get(name, Sheet())
-    found = sheet.cell(case, system, figure)
-    if tables.is_noise(SECTIONS[name], sheet, case, found, figure):
-        return tables.NOISE
-    return f"{found} {charts.unit(figure)}" if found.median else ""
+def beside_aeron(results: Results) -> str:
+    return tables.markdown([
+        ["one-way latency, 64 B at random times, two nodes, unencrypted", "bare AF_XDP",
+         "Aeron on sockets", "Coronet embedded, on AF_XDP", "against Aeron"],
+        *(row(results, pair, "bare") for pair in charts.AT_RANDOM)])
 
 
-def cpus(results: Results) -> str:
-    """Of each machine on which a figure of the table was measured."""
-    machines = (results[name].machine for row in ROWS for name, _ in row.sources if name in results)
-    return ", or ".join(dict.fromkeys(machine.partition(",")[0] for machine in machines))
-
-
-def why_empty(results: Results, name: str, case: str, system: str) -> str:
-    sheet = results.get(name, Sheet())
-    if system in sheet.void.get(case, {}):
-        return "a turn has failed"
-    return sheet.skipped or "it was not measured"
-
-
-def transports(results: Results) -> tuple[tables.Table, list[str]]:
-    """The table, and a sentence for each reason that a row lacks a figure."""
-    table, gaps = [["", *COLUMNS]], []
-    for row in ROWS:
-        cells = [cell(results, name, case, row.system, figure)
-                 for (name, case), figure in zip(row.sources, COLUMNS.values())]
-        table.append([row.title, *cells])
-        gaps += [f"Empty for {row.name}: {why_empty(results, *source, row.system)}."
-                 for source, text in zip(row.sources, cells) if not text]
-    return table, list(dict.fromkeys(gaps))
-
-
-def durable(results: Results) -> tables.Table:
-    table = [["three replicas", "Coronet", "the peer", "Coronet is"]]
-    for pair in charts.DURABLE:
-        theirs, ours = pair.cells(results)
-        if ours.median:
-            unit = charts.unit(pair.figure)
-            peer = f"{charts.SERIES[pair.peer].title}: {theirs} {unit}"
-            table.append([f"{pair.title} ({pair.detail})", f"{ours} {unit}",
-                          peer if theirs.median else "", pair.verdict(results, "**slower**")])
-    return table
+def conditions(results: Results) -> str:
+    shown = (charts.ROUND_TRIP, charts.KILL, *charts.AT_RANDOM)
+    cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
+                         for pair in shown if pair.section in results)
+    return (f"Figures are medians on virtual devices; all nodes share {', or '.join(cpus)}, and "
+            "ratios can differ by half between runs.")
 
 
 def blocks(results: Results) -> dict[str, str]:
     """The text between each pair of markers, by their name."""
-    table, gaps = transports(results)
-    further = (f"The peers are furthest ahead here:\n\n{charts.peers_ahead(results, DEFEATS)}\n\n"
-               f"{tables.markdown(durable(results))}")
-    first = tables.markdown(table)
-    remarks = [CONDITIONS.format(cpus=cpus(results)), *gaps]
-    if "†" in first + further:
-        remarks.append(f"† varied by more than {SPREAD_MAX * 100:g} %.")
-    return {"headline": f"{first}\n\n{' '.join(remarks)}", "further figures": further}
+    parts = (beside_corosync, beside_aeron, conditions)
+    return {"headline": "\n\n".join(part(results) for part in parts),
+            "ahead": charts.others_ahead(results, each_once=True)}

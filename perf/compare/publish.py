@@ -88,7 +88,8 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         for name in SECTIONS.keys() - found.keys():
             text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + "}}\n\n", "", text)
         text = re.sub(r"(?m)^(### .*\n\n(?=##)|## .*\n\n(?=## ))", "", text)  # and its heading
-        blocks = {"machine": machine, "origins": origins(found), "ahead": charts.peers_ahead(found),
+        blocks = {"machine": machine, "origins": origins(found),
+                  "ahead": charts.others_ahead(found),
                   "stalls": results.number(max(sheet.stalls.get("longest_ms", 0)
                                                for sheet in found.values())),
                   **{f"{name}.svg": f"![{title}]({folder}/{name}.svg)" * (name in plots)

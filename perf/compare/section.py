@@ -21,7 +21,7 @@ CORONET, COROSYNC, BASELINE = "coronet", "corosync", "baseline"
 DAEMONS = {COROSYNC: "Corosync", BASELINE: "baseline", CORONET: "Coronet"}
 P50, P99 = "p50 [us]", "p99 [us]"
 QUICK_S = 0.1
-# For the README's figures: the turns, and the length of a sample [s]. A shared host drifts for
+# For the main figures: the turns, and the length of a sample [s]. A shared host drifts for
 # seconds at a time, so fewer or shorter ones do not repeat.
 HEADLINE_TURNS, HEADLINE_S = 9, 2.0
 NO_FAULT = "no fault"
@@ -85,7 +85,7 @@ class Run:
 
     def headline_turns(self, cases: Iterable[str], systems: Iterable[str],
                        usual: int = 5) -> list["Run"]:
-        """A run for each turn. Those beyond the usual ones measure only the README's figures: these
+        """A run for each turn. Those beyond the usual ones measure only the main figures: these
         cases of these systems."""
         further = replace(self, narrowed=set(product(cases, systems)))
         return [self if turn in self.turns(usual) else further

@@ -11,7 +11,7 @@ from section import BASELINE, HEADLINE_TURNS, NO_FAULT, Columns, Ratio, Section
 # Its first line has the columns' titles.
 Table = list[list[str]]
 COLUMNS_MAX = 6
-TIE, NOISE, STEADY = "within the spread", "below the noise", "consistently"
+TIE, NOISE, STEADY = "no measurable difference", "below the noise", "consistently"
 
 
 def joined(parts: Iterable[object]) -> str:

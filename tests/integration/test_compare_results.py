@@ -33,10 +33,10 @@ from sections import SECTIONS, arrivals  # noqa: E402
 def made_up_result():
     """Every figure that charts.py picks, with Coronet four times as good as the others."""
     found = {name: Sheet(machine="2 cores of X, Linux 1") for name in SECTIONS}
-    for pair in charts.HEADLINE + charts.CONTESTED:
+    for pair in charts.TIMES + charts.RATES + charts.AT_RANDOM + charts.CONTESTED:
         ours, theirs = (49380, 12345) if more_is_better(pair.figure) else (20, 80)
         found[pair.section].add(pair.case, pair.system, {pair.figure: ours})
-        found[pair.section].add(pair.case, pair.peer, {pair.figure: theirs})
+        found[pair.section].add(pair.case, pair.other, {pair.figure: theirs})
     return found
 
 
@@ -171,8 +171,7 @@ class Noise(unittest.TestCase):
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
-        table, _ = headline.transports(made_up_result())
-        self.assertEqual([row[-1] for row in table[1:3]], ["80 ms", "20 ms"])
+        self.assertIn("is 20 ms, and Corosync's 80 ms.", headline.beside_corosync(made_up_result()))
 
     def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
@@ -185,7 +184,7 @@ class Noise(unittest.TestCase):
         sheet = sheet_of("[ms]", {NO_FAULT: {CORONET: 22}, "stop": {CORONET: 21},
                                   "silence": {CORONET: 23}}, 5)
         self.assertEqual(tables.published(SECTIONS["leader"], sheet), (
-            [["", "Coronet"], ["silence [ms]", "23"]],
+            [["", "Coronet, short patience"], ["silence [ms]", "23"]],
             ["The noise is 22 ms.", "Rows below the noise: stop."]))
 
     def test_other_figures_are_not(self) -> None:
@@ -212,14 +211,16 @@ class Noise(unittest.TestCase):
                           ["one, p50 [us]", "150", "1.5× worse"]])
         self.assertIn("baseline", tables.cells(SECTIONS["service"], sheet)[0])
 
-    def test_peers_are_ahead_only_beyond_the_spread_and_the_furthest_is_first(self) -> None:
+    def test_others_are_ahead_only_beyond_the_spread_and_the_furthest_is_first(self) -> None:
         found = made_up_result()
         found["answer"].samples["round trip"]["aeron"] = {P50: [19], P99: [10]}
         found["leader"].samples["its host falls silent"]["etcd"]["[ms]"] = [5]
-        first, second = charts.peers_ahead(found).splitlines()
-        self.assertIn("after 5 ms and Coronet after 20 ms", first)
-        self.assertRegex(second, "99th percentile.* 2.0× faster")
-        self.assertEqual(charts.peers_ahead(found, 1), first)
+        found["answer"].samples["round trip"]["aeron-driver"] = {P50: [15]}
+        first, second, third = charts.others_ahead(found).splitlines()
+        self.assertRegex(first, "etcd .* after 5 ms, Coronet .* after 20 ms")
+        self.assertIn("2.0× faster at the 99th percentile", second)
+        self.assertIn("driver answers 1.3× faster", third)
+        self.assertEqual(charts.others_ahead(found, each_once=True), f"{first}\n{second}")
 
 
 class Publishing(unittest.TestCase):
@@ -245,9 +246,10 @@ class Publishing(unittest.TestCase):
         found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
                                       skipped="there is no guest")
         self.store_and_publish(found)
-        for part in ("| Corosync | 80 µs | 12,000 msg/s |", "UDP** | 20 µs | 49,000 msg/s |",
-                     "2 cores of X, or another. ", "Empty for RDMA: there is no guest.",
-                     "## Using it"):
+        for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
+                     "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
+                     "200/s | not measured | 80 µs | 20 µs | 4.0× faster |",
+                     "share 2 cores of X, and", "## Limits"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |\n",
@@ -255,20 +257,37 @@ class Publishing(unittest.TestCase):
                      "Not measured: there is no guest.",
                      "| `rdma-daemons` | 0123abcd | another |"):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
-        plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))
+        plot = ElementTree.fromstring(self.text("docs/img/rates.svg"))
         _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))
-        self.assertAlmostEqual(ours / theirs, 4, places=2)  # the first pair is a rate
+        self.assertAlmostEqual(ours / theirs, 4, places=2)
+
+    def test_a_plot_has_one_direction(self):
+        self.assertEqual([{more_is_better(pair.figure) for pair in pairs}
+                          for pairs in (charts.TIMES, charts.RATES)], [{False}, {True}])
+
+    def test_bars_leave_room_for_long_labels(self):
+        bar = charts.bar(charts.SERIES[CORONET], 1200000, "[msg/s]", tables.TIE)
+        plot = ElementTree.fromstring(charts.plot.bars("", "", {("n" * 30, ""): [bar]}))
+        self.assertGreater(float(plot.findall("{*}rect")[1].get("x")), 24 + 30 * 8)
+        remark = plot.findall("{*}text")[-1]
+        self.assertLess(float(remark.get("x")) + len(remark.text) * 8, float(plot.get("width")))
+
+    def test_the_readme_is_short_and_has_no_footnotes(self):
+        self.assertLessEqual(len(self.text("README.md").split()), 900)
+        self.assertNotIn("†", self.text("README.md"))
 
     def test_a_loss_is_called_one(self):
         found = made_up_result()
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
+        found["arrivals"].samples["200 / 0"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
-        self.assertIn("| 20 µs | libraft: 12 µs | 1.6× **slower** |", self.text("README.md"))
+        self.assertIn("| 12 µs | 20 µs | 1.6× **slower** |", self.text("README.md"))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))
-        self.assertRegex(charts.peers_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
+        self.assertRegex(charts.others_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
 
     def test_arrivals_fill_their_table_with_multiples_within_each_turn(self):
         found = made_up_result()
+        found["arrivals"].samples.clear()
         run = Run(mock.Mock(), found["arrivals"])
         for aeron, ours in (10, 5), (40, 30), (20, 40):
             arrivals.record(run, arrivals.ROWS[0], {"aeron": {P50: aeron, P99: 100},

@@ -17,6 +17,9 @@ COLOURS = {"paper": ("#ffffff", "#0d1117"), "grid": ("#e1e5ea", "#2a313a"),
            "green": ("#2a9d78", "#3fb68f")}
 WIDTH, MARGIN = 820, 24  # [px]
 TOP = 100  # below the title, the subtitle and the legend [px]
+# The reader's system chooses the font. A label gets this much for each character, which is enough
+# for bold DejaVu Sans, the widest of the usual ones [px].
+CHARACTER = 8
 
 
 @dataclass(frozen=True)
@@ -88,13 +91,15 @@ def document(title: str, subtitle: str, legend: list[Series], height: float,
 def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) -> str:
     """Horizontal bars, each group on a linear scale of its own. A group's key is its title and a
     second line."""
-    left, pitch = 190, 19
+    left = MARGIN + CHARACTER * (max(len(label) for key in groups for label in key) + 1)
+    pitch = 19
     every = [bar for group in groups.values() for bar in group]
+    right = 18 + CHARACTER * max(len(bar.label + bar.remark) for bar in every)
     shapes: list[str] = []
     y: float = TOP
     for (name, note), group in groups.items():
         height = max(len(group), 2) * pitch
-        scale = (WIDTH - left - 260) / max(bar.value for bar in group)
+        scale = (WIDTH - MARGIN - left - right) / max(bar.value for bar in group)
         shapes += [line([(MARGIN, y), (WIDTH - MARGIN, y)], "grid", 1),
                    text(MARGIN, y + 23, name, "ink", attributes=' font-weight="600"'),
                    text(MARGIN, y + 23 + pitch, note)]
@@ -104,8 +109,8 @@ def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) ->
                        f'class="{bar.series.colour}"/>',
                        text(left + length + 7, top + 12, bar.label, "ink")]
             if bar.remark:
-                shapes.append(text(left + length + 18 + 7 * len(bar.label), top + 12, bar.remark,
-                                   bar.series.colour, attributes=' font-weight="600"'))
+                shapes.append(text(left + length + 18 + CHARACTER * len(bar.label), top + 12,
+                                   bar.remark, bar.series.colour, attributes=' font-weight="600"'))
         y += height + 18
     legend = [Series(s.title, s.colour) for s in dict.fromkeys(bar.series for bar in every)]
     return document(title, subtitle, legend, y + 6, shapes)

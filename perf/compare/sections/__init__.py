@@ -6,11 +6,12 @@ from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, cl
                       pacing, rdma_daemons, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
-    # These come first, so that an interrupted run has the README's headline.
-    corosync.DEFAULT, failover.FAILOVER, bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
+    # These three come first, so that an interrupted run has the README's headline.
+    corosync.DEFAULT, failover.FAILOVER, arrivals.SECTION,
+    bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
     corosync.NETWORK,
-    aeron.ANSWERS, aeron.RATES, arrivals.SECTION, arrivals.HOPS,
+    aeron.ANSWERS, aeron.RATES, arrivals.HOPS,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING, locks.LOCKS,

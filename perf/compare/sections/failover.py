@@ -142,14 +142,16 @@ def alarms(run: Run) -> None:
 
 
 OURS = {system: DAEMONS[system] for system in (BASELINE, CORONET)}
-trial_section = partial(Section, systems=DAEMONS, columns=Columns.FIGURES)
+# With Corosync's patience the pauses would be Corosync's, so the tables name the one that ran.
+WITH_PATIENCE = {**DAEMONS, CORONET: "Coronet, short patience"}
+trial_section = partial(Section, systems=WITH_PATIENCE, columns=Columns.FIGURES)
 
 FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 130)
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40, noise_ms=SLOW_SENDER_MS)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65,
                        controls=(untidy_faults.STOP_BESIDE_RETURNER,), noise_ms=SLOW_SENDER_MS)
 RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over", recovery, 50,
-                   DAEMONS)
+                   WITH_PATIENCE)
 SOAK = trial_section("soak", "overload, frozen daemons and loss", soak, 1210, on_request=True)
 ALARMS = trial_section("alarms", "false alarms of `--profile latency` under load", alarms, 1205,
                        systems=OURS, on_request=True)

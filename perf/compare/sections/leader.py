@@ -82,6 +82,6 @@ def leader(run: Run) -> None:
 
 
 LEADER = Section("leader", "the pause when the leader stops as planned, or falls silent", leader,
-                 100, {ETCD: "etcd", BASELINE: "baseline", CORONET: "Coronet",
-                       EMBEDDED: "Coronet, embedded", PROFILE: "Coronet, latency profile"},
+                 100, {ETCD: "etcd", BASELINE: "baseline", CORONET: "Coronet, short patience",
+                       EMBEDDED: "the same, embedded", PROFILE: "Coronet, latency profile"},
                  controls=(NO_FAULT,), noise_ms=0)

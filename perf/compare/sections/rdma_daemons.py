@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The README's cases on three daemons over soft RoCE, in the guest of the tests. The clients are
+"""Messages and a kill on three daemons over soft RoCE, in the guest of the tests. The clients are
 those that the daemons on kernel UDP have."""
 
 import json

@@ -53,8 +53,8 @@ FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, fi
 KILL = Pair("pause after kill -9", "short patience", "failover", failover.KILLED_BY_DEFAULT,
             failover.PAUSE)
 AT_RANDOM = [Pair(senders, rate, "arrivals", arrivals.title(Arrivals(rates)), P50, "aeron", "xdp")
-             for senders, rate, rates in (("one sender", "200/s", (200, 0)),
-                                          ("one sender", "10,000/s", (10000, 0)),
+             for senders, rate, rates in (("one sender", "10,000/s", (10000, 0)),
+                                          ("two senders", "5,000/s each", (5000, 5000)),
                                           ("two senders", "20,000/s each", (20000, 20000)))]
 
 # A plot has either times or rates, so that a longer bar means the same in all its rows.
@@ -63,7 +63,7 @@ TIMES = [
     ROUND_TRIP, KILL,
     Pair("pause for a silent host", "short patience", "failover", failover.on(3, failover.SILENT),
          failover.PAUSE),
-    replace(AT_RANDOM[1], title="one way, at random times", detail=ON_XDP),
+    replace(AT_RANDOM[0], title="one way, at random times", detail=ON_XDP),
     Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft"),
@@ -99,8 +99,8 @@ CONTESTED = [
          "durable-variants", replicas.UNSYNCED, P99, "libraft"),
     Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet with the short "
          "patience after {ours}", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
-    Pair("In an idle cluster of 32, a Corosync node sends {theirs}, Coronet's {ours}",
-         "", "large", "32 nodes", large.IDLE_SENT),
+    Pair("In an idle cluster of 16, a Corosync node sends {theirs}, Coronet's {ours}",
+         "", "large", "16 nodes", large.IDLE_SENT),
     Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
          "", "large", "32 nodes", large.IDLE_CPU)]
 

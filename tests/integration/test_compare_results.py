@@ -248,7 +248,7 @@ class Publishing(unittest.TestCase):
         self.store_and_publish(found)
         for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
                      "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
-                     "200/s | not measured | 80 µs | 20 µs | 4.0× faster |",
+                     "10,000/s | not measured | 80 µs | 20 µs | 4.0× faster |",
                      "share 2 cores of X, and", "## Limits"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
@@ -279,7 +279,7 @@ class Publishing(unittest.TestCase):
     def test_a_loss_is_called_one(self):
         found = made_up_result()
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
-        found["arrivals"].samples["200 / 0"]["aeron"][P50] = [12.5]
+        found["arrivals"].samples["10,000 / 0"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
         self.assertIn("| 12 µs | 20 µs | 1.6× **slower** |", self.text("README.md"))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))

@@ -56,6 +56,9 @@ AT_RANDOM = [Pair(senders, rate, "arrivals", arrivals.title(Arrivals(rates)), P5
              for senders, rate, rates in (("one sender", "10,000/s", (10000, 0)),
                                           ("two senders", "5,000/s each", (5000, 5000)),
                                           ("two senders", "20,000/s each", (20000, 20000)))]
+ONE_WRITE = Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft")
+MANY_WRITES = Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE,
+                   "libraft")
 
 # A plot has either times or rates, so that a longer bar means the same in all its rows.
 ON_XDP = "Coronet on AF_XDP"
@@ -66,12 +69,12 @@ TIMES = [
     replace(AT_RANDOM[0], title="one way, at random times", detail=ON_XDP),
     Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
-    Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft"),
+    ONE_WRITE,
     Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")]
 RATES = [
     *FLOODS,
     Pair("throughput, 64 B", ON_XDP, "xdp", "64 B", MESSAGES, "aeron", "embedded"),
-    Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE, "libraft")]
+    MANY_WRITES]
 
 # The strongest cases of other systems. Each title is a sentence, which is shown while that system
 # is ahead. It takes lead(), or {theirs} and {ours}. It must make sense without the others.
@@ -87,7 +90,7 @@ CONTESTED = [
     Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
          "rates", aeron.flood("1 KB"), MESSAGES, "aeron-multicast", "embedded"),
     *(Pair(f"With multicast and IP fragments, Aeron sends {size} messages {{}} faster than Coronet "
-           "without segmentation offload", "", "rates", aeron.flood(size), MESSAGES,
+           "without those and UDP offload", "", "rates", aeron.flood(size), MESSAGES,
            "aeron-multicast", "embedded-no-offload") for size in ("1 KB", "64 KB")),
     Pair("libraft commits a single write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
@@ -97,8 +100,8 @@ CONTESTED = [
          "durable", replicas.ONE, P99, "libraft"),
     Pair("Without a sync, libraft's 99th percentile is {} lower", "",
          "durable-variants", replicas.UNSYNCED, P99, "libraft"),
-    Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet with the short "
-         "patience after {ours}", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
+    Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet after "
+         "{ours} (`patience: short`)", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
     Pair("In an idle cluster of 16, a Corosync node sends {theirs}, Coronet's {ours}",
          "", "large", "16 nodes", large.IDLE_SENT),
     Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",

@@ -8,11 +8,11 @@ from charts import Pair
 from results import Results, Sheet
 
 
-def row(results: Results, pair: Pair, *before: str) -> list[str]:
-    """before: further systems of the pair's case, whose figures come first."""
+def row(results: Results, pair: Pair, *between: str) -> list[str]:
+    """between: further systems of the pair's case, whose figures stand between its two."""
     sheet = results.get(pair.section, Sheet())
     cells = [sheet.cell(pair.case, system, pair.figure)
-             for system in (*before, pair.other, pair.system)]
+             for system in (pair.other, *between, pair.system)]
     return [f"{pair.title}, {pair.detail}", *(charts.amount(cell, pair.figure) for cell in cells),
             pair.verdict(results, "**slower**")]
 
@@ -22,28 +22,36 @@ def beside_corosync(results: Results) -> str:
     table = [["kernel UDP, three nodes, one configuration, encrypted", "Corosync", "Coronet",
               "ratio"], *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS))]
     theirs, ours = charts.KILL.amounts(results)
-    return (f"{tables.markdown(table)}\n\nThe pause after `kill -9` is {ours}, and Corosync's "
-            f"{theirs}. That needs `patience: short`, which `coronet init` writes; a migrated "
-            "cluster keeps Corosync's timeouts.")
+    return (f"{tables.markdown(table)}\n\nAfter `kill -9` of a daemon, delivery pauses for {ours} "
+            f"(Corosync: {theirs}). Coronet needs `patience: short` for that, which `coronet init` "
+            "writes; a migrated cluster keeps Corosync's timeouts.")
 
 
 def beside_aeron(results: Results) -> str:
     return tables.markdown([
-        ["one-way latency, 64 B at random times, two nodes, unencrypted", "bare AF_XDP",
-         "Aeron on sockets", "Coronet embedded, on AF_XDP", "against Aeron"],
-        *(row(results, pair, "bare") for pair in charts.AT_RANDOM)])
+        ["one-way latency, 64 B at random times, two in-process nodes, unencrypted",
+         "Aeron, sockets", "Coronet, sockets", "bare AF_XDP", "Coronet, DPDK on AF_XDP",
+         "DPDK against Aeron"],
+        *(row(results, pair, "sockets", "bare") for pair in charts.AT_RANDOM)])
+
+
+def beside_libraft(results: Results) -> str:
+    their_time, our_time = charts.ONE_WRITE.amounts(results)
+    their_rate, our_rate = charts.MANY_WRITES.amounts(results)
+    return (f"Three replicas commit one synced write in {our_time} (libraft: {their_time}), and "
+            f"pipelined ones at {our_rate} (libraft: {their_rate}).")
 
 
 def conditions(results: Results) -> str:
-    shown = (charts.ROUND_TRIP, charts.KILL, *charts.AT_RANDOM)
+    shown = (charts.ROUND_TRIP, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
     cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
                          for pair in shown if pair.section in results)
-    return (f"Figures are medians on virtual devices; all nodes share {', or '.join(cpus)}, and "
-            "ratios can differ by half between runs.")
+    return ("Figures are rounded medians on virtual devices; all nodes share "
+            f"{', or '.join(cpus)}, and ratios can differ by half between runs.")
 
 
 def blocks(results: Results) -> dict[str, str]:
     """The text between each pair of markers, by their name."""
-    parts = (beside_corosync, beside_aeron, conditions)
+    parts = (beside_corosync, beside_aeron, beside_libraft, conditions)
     return {"headline": "\n\n".join(part(results) for part in parts),
             "ahead": charts.others_ahead(results, each_once=True)}

@@ -42,7 +42,7 @@ def built(args, name, *more):
 
 def upgrade(args):
     """The release's programs. One client has the release's library, and the other today's.
-    The group also goes back to the newest release, with its sessions open."""
+    If that is the last release, the group then goes back to it, with its sessions open."""
     def restart(tree, *nodes):
         group.kill(*nodes)
         group.cluster.kill(*nodes)

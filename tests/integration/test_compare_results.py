@@ -171,7 +171,7 @@ class Noise(unittest.TestCase):
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
-        self.assertIn("is 20 ms, and Corosync's 80 ms.", headline.beside_corosync(made_up_result()))
+        self.assertIn("for 20 ms (Corosync: 80 ms).", headline.beside_corosync(made_up_result()))
 
     def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
@@ -217,7 +217,7 @@ class Noise(unittest.TestCase):
         found["leader"].samples["its host falls silent"]["etcd"]["[ms]"] = [5]
         found["answer"].samples["round trip"]["aeron-driver"] = {P50: [15]}
         first, second, third = charts.others_ahead(found).splitlines()
-        self.assertRegex(first, "etcd .* after 5 ms, Coronet .* after 20 ms")
+        self.assertRegex(first, "etcd .* after 5 ms, Coronet after 20 ms")
         self.assertIn("2.0× faster at the 99th percentile", second)
         self.assertIn("driver answers 1.3× faster", third)
         self.assertEqual(charts.others_ahead(found, each_once=True), f"{first}\n{second}")
@@ -243,12 +243,15 @@ class Publishing(unittest.TestCase):
         found["nodes"].add_void("16 nodes", COROSYNC, "messages lost")
         found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
+        found["arrivals"].add("10,000 / 0", "sockets", {P50: 90})
+        found["arrivals"].add("10,000 / 0", "bare", {P50: 10})
         found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
                                       skipped="there is no guest")
         self.store_and_publish(found)
         for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
                      "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
-                     "10,000/s | not measured | 80 µs | 20 µs | 4.0× faster |",
+                     "10,000/s | 80 µs | 90 µs | 10 µs | 20 µs | 4.0× faster |",
+                     "5,000/s each | 80 µs | not measured |", "49,000/s (libraft: 12,000/s)",
                      "share 2 cores of X, and", "## Limits"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
@@ -272,16 +275,16 @@ class Publishing(unittest.TestCase):
         remark = plot.findall("{*}text")[-1]
         self.assertLess(float(remark.get("x")) + len(remark.text) * 8, float(plot.get("width")))
 
-    def test_the_readme_is_short_and_has_no_footnotes(self):
+    def test_the_readme_is_short_and_has_no_footnotes_or_gaps(self):
         self.assertLessEqual(len(self.text("README.md").split()), 900)
-        self.assertNotIn("†", self.text("README.md"))
+        self.assertNotRegex(self.text("README.md"), "†|not measured")
 
     def test_a_loss_is_called_one(self):
         found = made_up_result()
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
         found["arrivals"].samples["10,000 / 0"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
-        self.assertIn("| 12 µs | 20 µs | 1.6× **slower** |", self.text("README.md"))
+        self.assertIn("| 20 µs | 1.6× **slower** |", self.text("README.md"))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))
         self.assertRegex(charts.others_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
 

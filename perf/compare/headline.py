@@ -29,7 +29,7 @@ def beside_corosync(results: Results) -> str:
 
 def beside_aeron(results: Results) -> str:
     return tables.markdown([
-        ["one-way latency, 64 B at random times, two in-process nodes, unencrypted",
+        ["one way, 64 B at random times, in-process, unencrypted",
          "Aeron, sockets", "Coronet, sockets", "bare AF_XDP", "Coronet, DPDK on AF_XDP",
          "DPDK against Aeron"],
         *(row(results, pair, "sockets", "bare") for pair in charts.AT_RANDOM)])

@@ -6,7 +6,7 @@ from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, cl
                       pacing, rdma_daemons, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
-    # These three come first, so that an interrupted run has the README's headline.
+    # These three come first, so that an interrupted run has the README's tables.
     corosync.DEFAULT, failover.FAILOVER, arrivals.SECTION,
     bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,

@@ -168,6 +168,12 @@ def poll_mode(g, driver):
                    "echo stop; echo quit; } | "
                    f"dpdk-testpmd -l 0,1 --in-memory --no-telemetry {allow} -- -i --nb-cores=1 "
                    "--total-num-mbufs=8192 --port-topology=loop --burst=4"])
+    # On a slow host testpmd takes longer to load its drivers than heard.py waits for answers.
+    deadline = time.monotonic() + 300
+    while "testpmd> start" not in pmd.text:
+        check(pmd.poll() is None and time.monotonic() < deadline,
+              f"testpmd does not start:\n{pmd.text}")
+        time.sleep(0.2)
     heard = g.run([f"{HERE}/heard.py", "--answers", other[-1],
                    *(guest.nic_mac(i) for i in range(len(PMDS)))], check=False)
     g.run(["touch", "end"])
@@ -248,10 +254,10 @@ def command_line():
         return subprocess.run([sys.executable, RUN, *argv], capture_output=True, text=True,
                               env={**os.environ, **env}, timeout=300, check=False)
 
-    done = call("--timeout", "2", "--modules", "dlm,nf_tables", "--",
+    done = call("--timeout", "15", "--modules", "dlm,nf_tables", "--",
                 "sh", "-c", "grep -c '^dlm\\|^nf_tables' /proc/modules; pwd; sleep 1000")
     check(done.returncode == 124 and done.stdout == f"2\n{os.getcwd()}\n"
-          and "no end within 2 s" in done.stderr, str(done))
+          and "no end within 15 s" in done.stderr, str(done))
     done = call("--", "true", PATH="/nowhere", CORONET_VM_CACHE="/nowhere")
     check(done.returncode == 77 and "not installed" in done.stderr, str(done))
     done = call("--nic", "no-such-nic", "--", "true")

@@ -221,17 +221,21 @@ def header_bytes(args):
         return f"{text}; {max(found)} B beside each payload"
 
 
-def one_sender(args, lease_ms):
+def one_sender(args, totem):
     """Node 2 alone sends. Returns by how much its counters have grown."""
     # Default timeouts: a round that a busy machine delays must not make the token rotate.
-    with vsrun.Run(args.build, 3, {"token_lease": lease_ms}, quick=False, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, totem, quick=False, seed=args.seed) as run:
         run.up()
-        before = run.figures(2)
+        # The token rotates while a new ring synchronises, for as long as a control thread waits
+        # for a CPU. A delivered join shows that this is over.
+        run.client(2, "--count", 0)
+        run.joined()
+        before = run.fresh_figures(2)
         run.client(2, "--min", 64, "--max", 64, "--rate", 500, "--count", 300)
         run.clients_have(300, 60)
         run.finish()
-        grown = {name: value - before.get(name, 0) for name, value in run.figures(2).items()}
-        if lease_ms == 0:
+        grown = {name: value - before.get(name, 0) for name, value in run.fresh_figures(2).items()}
+        if totem.get("token_lease") == 0:
             run.kept_rotating(2, before)
         run.stop()
         return grown
@@ -239,8 +243,7 @@ def one_sender(args, lease_ms):
 
 def parked_token(args):
     """The token stays with the only sender, unless token_lease is 0."""
-    # A busy machine keeps a daemon waiting for longer than the default lease of 5 ms.
-    parked, rotating = one_sender(args, 50), one_sender(args, 0)
+    parked, rotating = one_sender(args, {}), one_sender(args, {"token_lease": 0})
     text = (f"{parked['srp.rotations']} rotations and {parked['srp.token_handovers']} hand-overs "
             f"for {parked['srp.mcast_tx']} frames; {rotating['srp.rotations']} rotations without "
             "a lease")

@@ -166,6 +166,14 @@ class Run:
         lines = self.cluster.run(nodeid, [program, "stats"]).stdout.splitlines()
         return {w[0]: int(w[1]) for w in map(str.split, lines) if len(w) > 1 and w[1].isdigit()}
 
+    def fresh_figures(self, nodeid):
+        """As figures(), but counted after this call has begun. A node publishes its counters only
+        five times a second, so the last copy may lack what a test has already seen happen."""
+        stale = self.figures(nodeid)["core.steps"]
+        wait_for(lambda: self.figures(nodeid)["core.steps"] != stale, 60,
+                 f"node {nodeid} publishes no new counters")
+        return self.figures(nodeid)
+
     def kept_rotating(self, nodeid, before):
         """Failed unless the token has only rotated since the node's figures() were `before`."""
         now = self.figures(nodeid)

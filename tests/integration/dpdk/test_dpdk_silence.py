@@ -61,19 +61,9 @@ def traced(cluster, node):
         calls += [line for line in f.read().splitlines() if not line.startswith("--- ")]
 
 
-def counter(run, node, name):
-    """A counter of the node's statistics page."""
-    program = os.path.join(run.build, "apps", "coronet", "coronet")
-    out = run.cluster.run(node, [program, "stats", name]).stdout
-    return int(out.split()[-1])
-
-
 def bursts(run, node):
-    """Transmit bursts so far. The page is written now and then: after this call's begin, once."""
-    steps = counter(run, node, "core.steps")
-    vsrun.wait_for(lambda: counter(run, node, "core.steps") != steps, 60,
-                   f"node {node} does not write its page")
-    return counter(run, node, "dpdk.0.tx_bursts")
+    """Transmit bursts so far."""
+    return run.fresh_figures(node)["dpdk.0.tx_bursts"]
 
 
 class Pair:

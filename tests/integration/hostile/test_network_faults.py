@@ -10,18 +10,16 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect
-from network_faults import PATIENT, WAIT_S, begin, end, go_on, interface_returns, lossy_link, nft
+from network_faults import PATIENT, begin, end, go_on, interface_returns, lossy_link, nft
 
 FORMS = {"knet": netns.Knet(crypto="openssl"), "udpu": "udpu"}
 
 
 def refused(run, nodeid):
     """Sends that a node's kernel has refused, other than the probes of the path's MTU."""
-    # The counters are published five times a second. After a stall the clients' backlog arrives at
-    # once, while the last copy still lacks the refusals of that stall.
-    stale = run.figures(nodeid)["core.steps"]
-    vsrun.wait_for(lambda: run.figures(nodeid)["core.steps"] != stale, WAIT_S, "no new counters")
-    figures = run.figures(nodeid)
+    # After a stall the clients' backlog arrives at once, while the last copy of the counters still
+    # lacks the refusals of that stall.
+    figures = run.fresh_figures(nodeid)
     return figures["transport.tx_errors"] - figures["detector.probe_missed"]
 
 

@@ -53,6 +53,7 @@ struct cn_detector_node {
 	cn_ns unicast_at, multicast_at; /**< when it was last heard that way; pauses move both */
 	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
+	uint64_t ring_incarnation;      /**< of its daemon in our last ring with it; 0: unknown */
 	uint64_t left_seq;     /**< of our last ring with it, if we have one without it since */
 	uint64_t outvoted_seq; /**< of our last ring without it that may have had quorum */
 	uint64_t quorate_seq;  /**< of the last ring in which it said that it has quorum */

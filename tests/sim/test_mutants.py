@@ -149,6 +149,7 @@ MUTANTS = {
     "never_resigns": "Q4",
     "recovery_unbounded": "Q4",
     "newcomer_unleased": "Q6",
+    "restart_told_by_number": "Q5",
     "held_despite_quorum": "Q4",
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",

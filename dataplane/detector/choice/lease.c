@@ -420,10 +420,22 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 
 /* The grantor. */
 
+/**
+ * A restarted daemon holds no lease from the ring of its predecessor, and its ring's number does
+ * not show that: without its ring id file it numbers from the start. If we refused it a lease, it
+ * would report our path as expired, and never merge. One that reports quorum is not taken for
+ * restarted, because we may have had a ring with it before we heard its first heartbeat.
+ */
+static bool has_restarted(const struct cn_detector_node *node)
+{
+	return node->ring_incarnation != 0 && node->ring_incarnation != node->head.incarnation &&
+	       !node->head.reports_quorum && !CN_MUTANT(newcomer_unleased);
+}
+
 bool cn_lease_is_left_behind(const struct cn_detector_node *node)
 {
 	return !node->member && node->left_seq != 0 && node->head.ring.seq <= node->left_seq &&
-	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
+	       !has_restarted(node);
 }
 
 /**
@@ -462,11 +474,17 @@ void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 
 	d->resigned = false;
 	for (uint32_t i = 0; i < d->n; i++) {
-		d->node[i].lease.failed =
-			d->node[i].hold_down.failed && minority && !cn_node_set_has(members, i);
-		if (d->node[i].member && !cn_node_set_has(members, i)) {
-			d->node[i].left_seq = d->node[d->me].head.ring.seq;
-			move_hold(&d->node[i].lease, CN_HOLD_ON_RING_WITHOUT);
+		struct cn_detector_node *node = &d->node[i];
+
+		node->lease.failed =
+			node->hold_down.failed && minority && !cn_node_set_has(members, i);
+		if (cn_node_set_has(members, i)) {
+			node->ring_incarnation = node->head.incarnation;
+		} else if (node->member) {
+			/* A daemon without heartbeats has held no lease. */
+			node->left_seq =
+				node->kind != CN_KIND_CLASSIC ? d->node[d->me].head.ring.seq : 0;
+			move_hold(&node->lease, CN_HOLD_ON_RING_WITHOUT);
 		}
 	}
 }

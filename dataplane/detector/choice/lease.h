@@ -71,7 +71,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now);
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members);
 
 /** @return true if the peer has installed no ring since we left it out, and so takes us for a
- * member. A restarted daemon that has no ring yet does not. @role owner */
+ * member. A daemon that is known to have restarted since does not. @role owner */
 bool cn_lease_is_left_behind(const struct cn_detector_node *node);
 
 /** @return true if a holder has quorum, and we go on renewing its lease. @role owner */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays in which a node of a patient ring returns: after a crash, or as a guest that was saved.
+ * Plays in which a node returns: after a crash, without its disk, or as a guest that was saved.
  */
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
@@ -301,6 +301,51 @@ static void play_half_wakes_apart(struct cn_untidy *u)
 	}
 }
 
+/** The last node returns without its ring id file, so its own ring has a lower number than the one
+ * from which it was dropped. A broken path keeps it out for longer than a lease. */
+static void play_lost_storage(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const uint32_t last = o->n_nodes - 1;
+
+	u->together = u->keepers = all_nodes(u) & ~(1ul << last);
+	cn_untidy_kill(u, last, 2 * u->timeout);
+	cn_node_lose_storage(u->sim->node[last]);
+	cut(u, NODE_2, last, 4 * u->timeout);
+	pass(u, 4 * u->timeout + 2 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** As above, but a hold-down keeps the node out, and its new daemon starts before it is dropped. */
+static void play_lost_storage_held_down(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	for (uint32_t i = 0; i < 4; i++) {
+		cn_untidy_kill(u, NODE_3, o->interval);
+		pass(u, 3 * o->silence);
+	}
+	cn_untidy_kill(u, NODE_3, 1);
+	cn_node_lose_storage(u->sim->node[NODE_3]);
+	pass(u, 5 * o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** Corosync's node is installed anew, with Coronet. */
+static void play_reinstalled(struct cn_untidy *u)
+{
+	cn_node_crash(u->sim->node[NODE_3]);
+	u->sim->opt.silent = 0;
+	play_lost_storage(u);
+}
+
+static void last_is_corosync(struct cn_sim_options *o)
+{
+	patient(o);
+	o->silent = 1u << NODE_3;
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -335,6 +380,10 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(slow_merge_after_pause, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(unheard_newcomer, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(half_wakes_apart, 4, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(lost_storage, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(lost_storage, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(lost_storage_held_down, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(reinstalled, 3, CN_UNTIDY_MAJORITY, last_is_corosync),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

@@ -44,8 +44,10 @@
 #define FINISH_US (60 * SEC_US)
 /** Pause after CS_ERR_TRY_AGAIN [ms]. */
 #define AGAIN_MS 2
-/** Messages sent between two looks at what has arrived. */
+/** Messages, and bytes, sent between two looks at what has arrived. A client that sent hundreds of
+ * megabytes at once would be its own slow reader. */
 #define BURST       64
+#define BURST_BYTES (16u << 20)
 #define SENDERS_MAX 256
 
 /** Flags of a message, next to its number. */
@@ -218,7 +220,9 @@ static bool offer(void)
 /** Sends what is due; returns how long to sleep at most [ms]. */
 static int send_due(uint64_t start)
 {
-	for (int i = 0; i < BURST && me.fault == NULL; i++) {
+	size_t bytes = 0;
+
+	for (int i = 0; i < BURST && bytes < BURST_BYTES && me.fault == NULL; i++) {
 		if (me.last_sent || !me.is_member) {
 			return 100;
 		}
@@ -233,6 +237,7 @@ static int send_due(uint64_t start)
 			}
 			build(must_finish);
 		}
+		bytes += me.ready_len;
 		if (!offer()) {
 			return AGAIN_MS;
 		}

@@ -150,6 +150,7 @@ MUTANTS = {
     "recovery_unbounded": "Q4",
     "newcomer_unleased": "Q6",
     "restart_told_by_number": "Q5",
+    "late_heartbeat_counts": "Q8",
     "held_despite_quorum": "Q4",
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",

@@ -114,15 +114,26 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	}
 }
 
-/** Reordered heartbeats are ignored. Any number counts after two intervals, in case a corrupt one
- * ran ahead. */
-static bool is_newest(
-	const struct cn_detector *d, uint32_t idx, const struct cn_heartbeat_head *h, cn_ns now)
+/**
+ * Reordered heartbeats are ignored, unless only lower numbers have arrived for two intervals: then
+ * a corrupt one has run ahead. A silence is no such evidence. What arrives first after an outage
+ * may have waited in a queue since the sender's start, and its empty row would end the ring.
+ *
+ * @return true if the heartbeat counts
+ */
+static bool check_order(
+	struct cn_detector *d, uint32_t idx, const struct cn_heartbeat_head *h, cn_ns now)
 {
-	const struct cn_detector_node *node = &d->node[idx];
+	struct cn_detector_node *node = &d->node[idx];
 
-	return node->head.incarnation == 0 || h->seq - node->head.seq < UINT32_MAX / 2 ||
-	       now - node->heartbeat_at > 2 * d->conf.interval_ns;
+	node->behind_since = node->behind_since != 0 ? node->behind_since : now;
+	if (node->head.incarnation != 0 && h->seq - node->head.seq >= UINT32_MAX / 2 &&
+		now - node->behind_since <= 2 * d->conf.interval_ns &&
+		!CN_MUTANT(late_heartbeat_counts)) {
+		return false;
+	}
+	node->behind_since = 0;
+	return true;
 }
 
 static void note_arrival(
@@ -213,7 +224,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 	if (node->head.incarnation == 0) {
 		cn_arrivals_note(d, now);
 	}
-	if (is_newest(d, idx, h, now)) {
+	if (check_order(d, idx, h, now)) {
 		take_row(d, idx, m, now);
 	}
 	set_kind(d, idx, CN_KIND_WATCHED);

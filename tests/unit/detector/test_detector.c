@@ -395,6 +395,17 @@ static void each_cause_of_a_drop_is_counted(void **state)
 	assert_int_equal(stats->dropped, 3);
 }
 
+static void a_number_that_has_run_ahead_is_given_up(void **state)
+{
+	(void)state;
+	start(1, 2);
+	start(2, 2);
+	pass(CN_SEC(1));
+	node[1]->node[1].head.seq += 1000000;
+	pass(CN_SEC(2));
+	assert_int_equal(node[1]->node[1].head.seq, node[2]->node[1].head.seq);
+}
+
 static void a_sound_cluster_does_not_choose_again(void **state)
 {
 	uint64_t choices;
@@ -599,6 +610,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			only_a_heartbeat_with_the_flag_grants_its_patience, reset, reset),
 		cmocka_unit_test_setup_teardown(each_cause_of_a_drop_is_counted, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_number_that_has_run_ahead_is_given_up, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_sound_cluster_does_not_choose_again, reset, reset),
 		cmocka_unit_test_setup_teardown(

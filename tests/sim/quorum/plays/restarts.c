@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays in which a node returns: after a crash, without its disk, or as a guest that was saved.
+ * Plays in which a node returns: after a crash or an outage, without its disk, or as a guest that
+ * was saved.
  */
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
@@ -346,6 +347,28 @@ static void last_is_corosync(struct cn_sim_options *o)
 	o->silent = 1u << NODE_3;
 }
 
+/** After a short outage, node 2 first gets a heartbeat from node 1's start, which says that it
+ * hears nobody. It has waited in the queue of an address on a second link. */
+static void play_late_heartbeat(struct cn_untidy *u)
+{
+	static struct cn_heartbeat late;
+	const uint64_t before = u->votes.voter[NODE_2].ring_seq;
+	const cn_ns outage = 3 * u->sim->opt.interval;
+	uint8_t bytes[CN_HEARTBEAT_MAX];
+
+	late.head = detector(u, NODE_2)->node[NODE_1].head;
+	late.head.seq = 1;
+	u->together = u->keepers = all_nodes(u);
+	isolate(u, NODE_2, outage);
+	pass(u, outage);
+	cn_net_forge(u->sim->net, NODE_2, bytes, cn_heartbeat_encode(&late, bytes));
+	pass(u, u->sim->opt.silence);
+	if (u->votes.voter[NODE_2].ring_seq != before) {
+		cn_check_fail(
+			&u->sim->check, "Q8", CN_TRACE_NONE, "a late heartbeat ends the ring");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -384,6 +407,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(lost_storage, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(lost_storage_held_down, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(reinstalled, 3, CN_UNTIDY_MAJORITY, last_is_corosync),
+	CN_PLAY(late_heartbeat, 3, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

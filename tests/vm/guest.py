@@ -97,6 +97,7 @@ class Guest:
         self.changed = threading.Condition()
         self.processes = {}
         self.n_started = 0
+        self.pulled = set()  # the NICs without a cable
         self.ended = None   # why the guest is no longer there
         self.was_mourned = False
         self.ready = None
@@ -158,6 +159,7 @@ class Guest:
     def link(self, name, is_up):
         """Plugs the cable of a NIC (n0, n1...) in, or pulls it."""
         self.qmp("set_link", name=name, up=bool(is_up))
+        self.pulled = self.pulled - {name} if is_up else self.pulled | {name}
 
     def qmp(self, command, **arguments):
         """A command of QEMU's monitor; returns its answer."""

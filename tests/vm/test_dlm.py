@@ -19,9 +19,9 @@ def main():
     with vmtest.boot_or_skip(modules=modules, hugepages=HUGEPAGES) as g:
         g.run(["sh", "-c", "mountpoint -q /sys/kernel/config || "
                "mount -t configfs configfs /sys/kernel/config"])
-        vmtest.parts(args, [("lockspace", lambda: inside(g, "dlm.py", args.build)),
-                            ("watchdog", lambda: inside(g, "watchdog.py", args.build)),
-                            ("no hugepages", lambda: inside(g, "hugetlb.py", args.build))])
+        vmtest.parts(g, args, [("lockspace", lambda: inside(g, "dlm.py", args.build)),
+                               ("watchdog", lambda: inside(g, "watchdog.py", args.build)),
+                               ("no hugepages", lambda: inside(g, "hugetlb.py", args.build))])
 
 
 if __name__ == "__main__":

@@ -94,10 +94,6 @@ def silence(g, build, pci, n):
               env=r.env(1), timeout=1800)
 
     def bursts():
-        for i, daemon in r.daemons.items():
-            if daemon.poll() is not None:
-                raise Failed(f"node {i} has ended with {daemon.poll()}:\n{daemon.text[-3000:]}\n"
-                             f"the guest's kernel:\n{g.console_tail()}")
         return sum(r.counter(i, "dpdk.0.tx_bursts") for i in (1, 2))
 
     def forbid(on):
@@ -149,7 +145,7 @@ def main():
         rows = [line.split() for line in g.run(["vmctl", "nics"]).text.splitlines()]
         pci = {m: [row[1] for row in rows[3 * k:3 * k + 3]] for k, m in enumerate(models)}
         both = [("two ports", lambda: two_ports(g, args.build, pci["vmxnet3"], pci["e1000e"]))]
-        vmtest.parts(args, [
+        vmtest.parts(g, args, [
             (m, lambda m=m, k=k: ring(g, args.build, m, pci[m], f"n{3 * k + 2}"))
             for k, m in enumerate(models)]
             + (both if args.full or args.only else [])

@@ -51,7 +51,7 @@ class Ring(guest_ring.Ring):
         """port: directives of node 1's port. uplinks: the switch's ports towards it."""
         self.port = port
         self.library = os.path.join(build, "tests", "integration", "libcard_faults.so")
-        super().__init__(g, build, f"{name}-{g.n_started}", None)  # a part may be repeated
+        super().__init__(g, build, name, None)
         for i in NODES[1:]:
             shell(g, f"ip -n n{i} addr flush to 10.77.0.0/24",
                   f"ip -n n{i} addr add 10.77.0.{i}/24 dev {'v0' if 'vlan' in port else 'eth0'}")
@@ -187,9 +187,9 @@ def main():
         rows = [line.split() for line in g.run(["vmctl", "nics"]).text.splitlines()]
         pci = [row[1] for row in rows[:2]]
         build_switch(g, [row[-1] for row in rows[2:]])
-        vmtest.parts(args, [("a VLAN", lambda: vlan(g, args.build, pci)),
-                            ("active-backup", lambda: bond(g, args.build, pci, False)),
-                            ("802.3ad", lambda: bond(g, args.build, pci, True))])
+        vmtest.parts(g, args, [("a VLAN", lambda: vlan(g, args.build, pci)),
+                               ("active-backup", lambda: bond(g, args.build, pci, False)),
+                               ("802.3ad", lambda: bond(g, args.build, pci, True))])
 
 
 if __name__ == "__main__":

@@ -58,7 +58,7 @@ def main():
         ours, other = (line.split() for line in g.run(["vmctl", "nics"]).text.splitlines())
         g.run(["sh", "-ec", f"ip addr add 10.77.0.2/24 dev {other[-1]}; ip link set {other[-1]} up;"
                "ip link add own0 up type veth peer name own1; ip link set own1 up"])
-        vmtest.parts(args, [("a lent virtio card", lambda: lent(g, args.build, ours[1]))])
+        vmtest.parts(g, args, [("a lent virtio card", lambda: lent(g, args.build, ours[1]))])
 
 
 if __name__ == "__main__":

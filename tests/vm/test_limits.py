@@ -194,7 +194,8 @@ def main():
                f"echo +hugetlb +cpu +cpuset +pids +memory > {GROUPS}/cgroup.subtree_control; "
                "ip link add e0 type veth peer e1; ip address add 10.77.0.1/24 dev e0; "
                "ip link set e0 up; ip link set e1 up"])
-        vmtest.parts(args, [(name, functools.partial(part, g, args.build)) for name, part in named])
+        vmtest.parts(g, args,
+                     [(name, functools.partial(part, g, args.build)) for name, part in named])
 
 
 if __name__ == "__main__":

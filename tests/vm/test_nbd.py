@@ -12,7 +12,7 @@ def main() -> None:
     for program, package in ("nbd-client",) * 2, ("nbdkit",) * 2, ("qemu-nbd", "qemu-utils"):
         vmtest.need_or_skip(program, package)
     with vmtest.boot_or_skip(memory=3072, modules=("bridge", "veth", "ext4", "crc32c")) as g:
-        vmtest.parts(args, [("mounting", lambda: inside(g, "nbd_mount.py", args.build))])
+        vmtest.parts(g, args, [("mounting", lambda: inside(g, "nbd_mount.py", args.build))])
 
 
 if __name__ == "__main__":

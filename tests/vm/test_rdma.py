@@ -477,7 +477,7 @@ def main():
     kills = KILLED if args.full else KILLED[:1]
     with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
         g.run(["vmctl", "rxe", "3"])
-        vmtest.parts(args, measured + [
+        vmtest.parts(g, args, measured + [
             ("wrong", lambda: wrong(g, args.build)),
             ("heal", lambda: heal(g, args.build)),
             ("heal, no shared queue", lambda: heal(g, args.build, "--no-srq")),

@@ -3,7 +3,9 @@
 """The guest that other tests rely on: what runs in it ends as it should and all that it says comes
 out; time limits; NICs and their cables, hugepages, DPDK's drivers on vfio, soft RoCE."""
 
+import contextlib
 import hashlib
+import io
 import os
 import re
 import signal
@@ -12,6 +14,7 @@ import sys
 import time
 
 import guest
+import leftovers
 import vmtest
 from vmtest import Failed
 
@@ -95,6 +98,27 @@ def limits(g):
     process = g.popen(["sleep", "1234"])
     process.signal(signal.SIGTERM)
     check(process.wait(60) == 128 + signal.SIGTERM, f"status {process.status} after SIGTERM")
+
+
+def failed_part(g):
+    """What a failed part has started, written and unplugged is undone, and a crash is printed.
+    What was there before stays."""
+    earlier = g.popen(["sleep", "1234"])
+    g.run(["touch", "/run/earlier"])
+    printed = io.StringIO()
+    with contextlib.suppress(Failed), contextlib.redirect_stdout(printed), \
+            leftovers.cleared_on_failure(g):
+        daemon = g.popen(["sleep", "1234"])
+        g.run(["mkdir", "-p", "/run/part/state", "/run/share/part"])
+        g.run(["sh", "-c", "echo $((6 * 7)) is the cause; kill -ABRT $$"], check=False)
+        g.link("n4", False)
+        raise Failed("a consequence")
+    check("42 is the cause" in printed.getvalue(), f"it has printed {printed.getvalue()!r}")
+    check(daemon.poll() is not None and earlier.poll() is None,
+          f"statuses {daemon.poll()} and {earlier.poll()}")
+    check(not g.pulled, f"without a cable: {g.pulled}")
+    g.run(["sh", "-c", "mkdir /run/part /run/share/part && rm /run/earlier"])
+    earlier.signal(signal.SIGKILL)
 
 
 def machine(g):
@@ -270,11 +294,12 @@ def main():
     vmtest.need_or_skip("rping", "rdmacm-utils")
     vmtest.need_or_skip("ib_send_lat", "perftest")
     with vmtest.boot_or_skip(nics=NICS, hugepages=HUGEPAGES, iommu=True) as g:
-        vmtest.parts(args, [
+        vmtest.parts(g, args, [
             ("statuses", lambda: statuses(g)),
             ("output", lambda: output(g)),
             ("files", lambda: files(g)),
             ("limits", lambda: limits(g)),
+            ("a failed part", lambda: failed_part(g)),
             ("machine", lambda: machine(g)),
             ("cables", lambda: cables(g, args.full)),
             ("vfio-pci", lambda: poll_mode(g, "vfio-pci")),

@@ -156,9 +156,9 @@ def main():
             g.run(["ip", "netns", "add", f"n{i}"])
             g.run(["ip", "link", "set", row.split()[-1], "netns", f"n{i}", "name", "eth0"])
             ip(g, i, "link set lo up")
-        vmtest.parts(args, [("a VLAN, and IPsec", lambda: vlan(g, args.build)),
-                            ("multicast beside IPsec, e1000e", lambda: multicast(g, args.build)),
-                            ("a bond", lambda: bond(g, args.build))])
+        vmtest.parts(g, args, [("a VLAN, and IPsec", lambda: vlan(g, args.build)),
+                               ("multicast beside IPsec, e1000e", lambda: multicast(g, args.build)),
+                               ("a bond", lambda: bond(g, args.build))])
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ and how they report. A boot costs what a check costs, so a test boots once for a
 
     args = vmtest.arguments(__doc__)
     with vmtest.boot_or_skip(nics=["vmxnet3"] * 3, iommu=True) as g:
-        vmtest.parts(args, [("three nodes", lambda: three_nodes(g)), ...])
+        vmtest.parts(g, args, [("three nodes", lambda: three_nodes(g)), ...])
 """
 
 import argparse
@@ -12,6 +12,7 @@ import os
 import sys
 
 import guest
+import leftovers
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 import checks  # noqa: E402
@@ -52,9 +53,11 @@ def boot_or_skip(**kw):
     return g
 
 
-def parts(args, named):
-    """Runs the parts [(name, function() -> text)] and exits, as checks.run_parts() does."""
-    checks.run_parts(named, args.only, (guest.GuestError,))
+def parts(g, args, named):
+    """Runs the parts [(name, function() -> text)] and exits, as checks.run_parts() does. What a
+    failed part leaves in the guest is cleared away."""
+    cleared = [(name, leftovers.cleared_on_failure(g)(part)) for name, part in named]
+    checks.run_parts(cleared, args.only, (guest.GuestError,))
 
 
 def inside(g, script, build):

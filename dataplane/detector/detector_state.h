@@ -52,7 +52,7 @@ struct cn_detector_node {
 	enum cn_detector_kind kind;
 	cn_ns unicast_at, multicast_at; /**< when it was last heard that way; pauses move both */
 	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
-	cn_ns behind_since;             /**< from when only lower numbers have arrived; or 0 */
+	cn_ns behind_since, behind_at;  /**< when a run of lower numbers began, and its last came */
 	uint64_t ended;                 /**< an incarnation that has ended */
 	uint64_t ring_incarnation;      /**< of its daemon in our last ring with it; 0: unknown */
 	uint64_t left_seq;     /**< of our last ring with it, if we have one without it since */

@@ -35,7 +35,9 @@ def _clear(g, processes, files, pulled):
         process.signal(signal.SIGKILL)
     for process in running:
         process.wait(60)
-    g.run(["rm", "-rf", "--one-file-system", *_files(g) - files], check=False)
+    # Mount points stay: a part may have mounted the guest's root there.
+    g.run(["rm", "-rf", "--one-file-system", "--preserve-root=all", *_files(g) - files],
+          check=False)
     for cable in g.pulled - pulled:
         g.link(cable, True)
 

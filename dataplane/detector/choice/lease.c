@@ -12,6 +12,9 @@
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
+/** Stands for the incarnation of a daemon without heartbeats, so that its successor differs. */
+#define CLASSIC_INCARNATION UINT64_MAX
+
 /** How long a node waits for answers that could restore its leases. */
 static cn_ns grace(const struct cn_detector *d)
 {
@@ -429,7 +432,8 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 static bool has_restarted(const struct cn_detector_node *node)
 {
 	return node->ring_incarnation != 0 && node->ring_incarnation != node->head.incarnation &&
-	       !node->head.reports_quorum && !CN_MUTANT(newcomer_unleased);
+	       !node->head.reports_quorum && !cn_detector_has_quorum(node) &&
+	       !CN_MUTANT(newcomer_unleased);
 }
 
 bool cn_lease_is_left_behind(const struct cn_detector_node *node)
@@ -468,6 +472,16 @@ bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 	       !is_outvoted(d, &d->node[idx]);
 }
 
+/** A daemon that has ended since it agreed on the ring has no incarnation left to note. */
+static void note_incarnation(struct cn_detector_node *member)
+{
+	if (member->kind == CN_KIND_CLASSIC) {
+		member->ring_incarnation = CLASSIC_INCARNATION;
+	} else if (member->head.incarnation != 0) {
+		member->ring_incarnation = member->head.incarnation;
+	}
+}
+
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
 	bool minority = cn_foresee_quorum(d, members) == CN_FORESEE_NO;
@@ -479,11 +493,9 @@ void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 		node->lease.failed =
 			node->hold_down.failed && minority && !cn_node_set_has(members, i);
 		if (cn_node_set_has(members, i)) {
-			node->ring_incarnation = node->head.incarnation;
+			note_incarnation(node);
 		} else if (node->member) {
-			/* A daemon without heartbeats has held no lease. */
-			node->left_seq =
-				node->kind != CN_KIND_CLASSIC ? d->node[d->me].head.ring.seq : 0;
+			node->left_seq = d->node[d->me].head.ring.seq;
 			move_hold(&node->lease, CN_HOLD_ON_RING_WITHOUT);
 		}
 	}
@@ -515,8 +527,9 @@ bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
  * on counting the long lease after we have stopped waiting.
  *
  * OLD_MEMBERS. A lease outlasts the ring in which it was granted, so a holder that has installed no
- * newer ring is treated as a member. Otherwise we could form a ring of our own, for which we need
- * not wait, and go from there to a quorum while the holder still counts on us.
+ * newer ring is treated as a member, unless it has restarted. Otherwise we could form a ring of our
+ * own, for which we need not wait, and go from there to a quorum while the holder still counts on
+ * us.
  *
  * LOST_CLAIM. We also wait for an outsider that has quorum, hears us and is undecided. It may begin
  * to count our lease at any moment, and the heartbeat that says so may be lost. We would then form

@@ -26,6 +26,7 @@ static void take_end(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
 	node->head.incarnation = 0;
 	node->tried = node->has_crashed = false;
 	node->restarted_at = 0;
+	node->quorate_seq = 0; /* the next daemon may use that ring number again */
 	node->loss = (struct cn_loss){0};
 	cn_hold_down_ended(d, idx, clean, now);
 	cn_listen_forget(d, idx);

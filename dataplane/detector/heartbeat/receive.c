@@ -115,9 +115,9 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 }
 
 /**
- * Reordered heartbeats are ignored, unless only lower numbers have arrived for two intervals: then
- * a corrupt one has run ahead. A silence is no such evidence. What arrives first after an outage
- * may have waited in a queue since the sender's start, and its empty row would end the ring.
+ * Reordered heartbeats are ignored, unless only lower numbers have kept arriving for two intervals:
+ * then a corrupt one has run ahead. A silence is no such evidence. What arrives first after an
+ * outage may have waited in a queue since the sender's start, and its empty row would end the ring.
  *
  * @return true if the heartbeat counts
  */
@@ -125,15 +125,17 @@ static bool check_order(
 	struct cn_detector *d, uint32_t idx, const struct cn_heartbeat_head *h, cn_ns now)
 {
 	struct cn_detector_node *node = &d->node[idx];
+	cn_ns limit = 2 * d->conf.interval_ns;
 
-	node->behind_since = node->behind_since != 0 ? node->behind_since : now;
-	if (node->head.incarnation != 0 && h->seq - node->head.seq >= UINT32_MAX / 2 &&
-		now - node->behind_since <= 2 * d->conf.interval_ns &&
-		!CN_MUTANT(late_heartbeat_counts)) {
-		return false;
+	if (node->head.incarnation == 0 || h->seq - node->head.seq < UINT32_MAX / 2 ||
+		CN_MUTANT(late_heartbeat_counts)) {
+		return true;
 	}
-	node->behind_since = 0;
-	return true;
+	if (node->behind_at <= node->heartbeat_at || now - node->behind_at > limit) {
+		node->behind_since = now;
+	}
+	node->behind_at = now;
+	return now - node->behind_since > limit;
 }
 
 static void note_arrival(

@@ -406,6 +406,34 @@ static void a_number_that_has_run_ahead_is_given_up(void **state)
 	assert_int_equal(node[1]->node[1].head.seq, node[2]->node[1].head.seq);
 }
 
+/* Node 1 has a ring with node 3's new daemon before it hears it. Release 0.3.0 shows its quorum
+ * only by the flag of the heartbeat. */
+static void a_restarted_node_with_quorum_is_left_behind(void **state)
+{
+	struct cn_detector_node *third;
+
+	(void)state;
+	for (uint32_t id = 1; id <= 3; id++) {
+		start(id, 3);
+	}
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	third = &node[1]->node[2];
+	pass(CN_SEC(1));
+	cut_off = 3;
+	start(3, 3);
+	install(1, 3, true);
+	pass(CN_MS(5));
+	install(1, 2, true);
+	third->head = node[3]->node[2].head;
+	assert_true(cn_lease_is_left_behind(third));
+	third->head.reports_quorum = false;
+	third->quorate_seq = third->head.ring.seq;
+	assert_true(cn_lease_is_left_behind(third));
+	third->quorate_seq = 0;
+	assert_false(cn_lease_is_left_behind(third));
+}
+
 static void a_sound_cluster_does_not_choose_again(void **state)
 {
 	uint64_t choices;
@@ -612,6 +640,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(each_cause_of_a_drop_is_counted, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_number_that_has_run_ahead_is_given_up, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_restarted_node_with_quorum_is_left_behind, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_sound_cluster_does_not_choose_again, reset, reset),
 		cmocka_unit_test_setup_teardown(

@@ -304,20 +304,26 @@ static void play_half_wakes_apart(struct cn_untidy *u)
 
 /** The last node returns without its ring id file, so its own ring has a lower number than the one
  * from which it was dropped. A broken path keeps it out for longer than a lease. */
-static void play_lost_storage(struct cn_untidy *u)
+static void return_without_storage(struct cn_untidy *u, cn_ns away)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 	const uint32_t last = o->n_nodes - 1;
 
 	u->together = u->keepers = all_nodes(u) & ~(1ul << last);
-	cn_untidy_kill(u, last, 2 * u->timeout);
+	cn_untidy_kill(u, last, away);
 	cn_node_lose_storage(u->sim->node[last]);
-	cut(u, NODE_2, last, 4 * u->timeout);
-	pass(u, 4 * u->timeout + 2 * o->silence);
+	cut(u, NODE_2, last, 5 * u->timeout);
+	pass(u, 5 * u->timeout + 2 * o->silence);
 	expect_quorum(u, all_nodes(u));
 }
 
-/** As above, but a hold-down keeps the node out, and its new daemon starts before it is dropped. */
+static void play_lost_storage(struct cn_untidy *u)
+{
+	return_without_storage(u, 2 * u->timeout);
+}
+
+/** Node 3 returns without its ring id file, and a hold-down keeps it out for longer than a lease.
+ * Its new daemon starts before it is dropped. */
 static void play_lost_storage_held_down(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
@@ -333,12 +339,12 @@ static void play_lost_storage_held_down(struct cn_untidy *u)
 	expect_quorum(u, all_nodes(u));
 }
 
-/** Corosync's node is installed anew, with Coronet. */
+/** Coronet replaces Corosync, with an empty state directory, before Totem has dropped the node. */
 static void play_reinstalled(struct cn_untidy *u)
 {
 	cn_node_crash(u->sim->node[NODE_3]);
 	u->sim->opt.silent = 0;
-	play_lost_storage(u);
+	return_without_storage(u, u->sim->opt.interval);
 }
 
 static void last_is_corosync(struct cn_sim_options *o)
@@ -348,20 +354,25 @@ static void last_is_corosync(struct cn_sim_options *o)
 }
 
 /** After a short outage, node 2 first gets a heartbeat from node 1's start, which says that it
- * hears nobody. It has waited in the queue of an address on a second link. */
+ * hears nobody. It has waited in the queue of an address on a second link. Another was reordered
+ * just before the outage. */
 static void play_late_heartbeat(struct cn_untidy *u)
 {
 	static struct cn_heartbeat late;
 	const uint64_t before = u->votes.voter[NODE_2].ring_seq;
 	const cn_ns outage = 3 * u->sim->opt.interval;
 	uint8_t bytes[CN_HEARTBEAT_MAX];
+	uint32_t len;
 
 	late.head = detector(u, NODE_2)->node[NODE_1].head;
 	late.head.seq = 1;
+	len = cn_heartbeat_encode(&late, bytes);
 	u->together = u->keepers = all_nodes(u);
 	isolate(u, NODE_2, outage);
-	pass(u, outage);
-	cn_net_forge(u->sim->net, NODE_2, bytes, cn_heartbeat_encode(&late, bytes));
+	pass(u, outage / 8);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	pass(u, outage - outage / 8);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
 	pass(u, u->sim->opt.silence);
 	if (u->votes.voter[NODE_2].ring_seq != before) {
 		cn_check_fail(

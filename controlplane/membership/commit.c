@@ -14,6 +14,7 @@
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -176,12 +177,30 @@ static bool entries_kept(const struct cn_memb *m)
 	return false;
 }
 
+/**
+ * A later commit token of our representative shows that it has given ours up. Its JOIN from in
+ * between may have been lost, or have overtaken the first token. Both of us would then wait in
+ * COMMIT for the token timeout.
+ */
+static bool is_superseded(const struct cn_memb *m)
+{
+	const struct cn_ring_id *ring = &m->in.commit.ring;
+
+	return ring->rep == m->ring_id.rep && ring->seq > m->ring_id.seq &&
+	       !CN_MUTANT(abandoned_commit_awaited);
+}
+
 enum cn_verdict cn_commit_second(struct cn_memb *m, const struct cn_memb_event *ev)
 {
 	const struct cn_commit *c = &m->in.commit;
 
 	(void)ev;
 	m->stats.memb_commit_token_rx++;
+	if (is_superseded(m)) {
+		/* GATHER takes the token when it is retransmitted. */
+		cn_gather_enter(m, CN_CAUSE_TOKEN_LOST_COMMIT, 0);
+		return CN_OK;
+	}
 	if (!cn_ring_id_equal(&c->ring, &m->ring_id)) {
 		return CN_DROP_RING;
 	}

@@ -139,6 +139,7 @@
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \
 	X(restart_told_by_number, "a restarted node is known only by a higher ring number") \
 	X(late_heartbeat_counts, "an old heartbeat replaces a newer one") \
+	X(abandoned_commit_awaited, "a member waits for a commit token that was given up") \
 	X(needed_node_leaves, "a node that the quorum needs leaves when it misses frames") \
 	X(held_despite_quorum, "a node stays out although the quorum needs it") \
 	X(shrinks_below_quorum, "a ring without quorum forms while a quorum is being agreed") \

@@ -151,6 +151,7 @@ MUTANTS = {
     "newcomer_unleased": "Q6",
     "restart_told_by_number": "Q5",
     "late_heartbeat_counts": "Q8",
+    "abandoned_commit_awaited": "Q4",
     "held_despite_quorum": "Q4",
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays in which a node returns: after a crash or an outage, without its disk, or as a guest that
- * was saved.
+ * Plays in which a node goes and returns: after a crash or an outage, without its disk, or as a
+ * guest that was saved.
  */
+#include "controlplane/membership/memb_state.h"
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
 
@@ -380,6 +381,31 @@ static void play_late_heartbeat(struct cn_untidy *u)
 	}
 }
 
+/** Node 1 is gone. Node 2 gives its commit token up and creates another, and its JOIN in between
+ * does not take node 3 out of COMMIT. When a daemon stops, that JOIN can overtake the first token.
+ */
+static void play_abandoned_commit(struct cn_untidy *u)
+{
+	static struct cn_join join = {.nodeid = 3, .system_from = 3, .n_proc = 2, .proc = {2, 3}};
+	const struct cn_sim_options *o = &u->sim->opt;
+	uint8_t bytes[CN_WIRE_JOIN_MAX];
+	uint32_t len;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	cn_untidy_kill(u, NODE_1, 3 * o->token);
+	AWAIT(u, state(u, NODE_2) == CN_STATE_COMMIT);
+	cn_untidy_filter(u, NODE_2, NODE_3, CN_FILTER_JOINS, o->interval);
+	join.ring_seq = cn_effects_memb(u->sim->node[NODE_2]->effects)->ring_id.seq;
+	len = (uint32_t)cn_wire_join_encode(&join, bytes, sizeof bytes);
+	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = CN_MARK_CHOSEN;
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	pass(u, o->token / 2);
+	if (u->votes.voter[NODE_2].members != u->keepers) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 2 still waits for a ring");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -419,6 +445,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(lost_storage_held_down, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(reinstalled, 3, CN_UNTIDY_MAJORITY, last_is_corosync),
 	CN_PLAY(late_heartbeat, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(abandoned_commit, 3, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

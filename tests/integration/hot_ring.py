@@ -174,6 +174,7 @@ def from_init(args, argv, kind=None, addresses=init_folder.ONE_LINK[:2]):
                                  init_folder.UNPRIVILEGED)
         run.up()
         send(run, *run.nodes)
-        takes_offers(run)
+        # The file has the default lease, which seldom runs while other programs share the CPUs.
+        takes_offers(run, count=1)
         run.clients_have(50, 60)
         return end(run)

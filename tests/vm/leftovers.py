@@ -15,7 +15,8 @@ CRASHES = tuple(128 + s for s in (signal.SIGABRT, signal.SIGSEGV, signal.SIGBUS,
 
 
 def _files(g):
-    listing = g.run(["find", *FOLDERS, "-mindepth", "1", "-maxdepth", "1", "-print0"], cwd="/")
+    listing = g.run(["find", *FOLDERS, "-ignore_readdir_race", "-mindepth", "1", "-maxdepth", "1",
+                     "-print0"], cwd="/")
     return set(listing.text.split("\0")) - {""}
 
 

@@ -94,6 +94,10 @@ def silence(g, build, pci, n):
               env=r.env(1), timeout=1800)
 
     def bursts():
+        for i, daemon in r.daemons.items():
+            if daemon.poll() is not None:
+                raise Failed(f"node {i} has ended with {daemon.poll()}:\n{daemon.text[-3000:]}\n"
+                             f"the guest's kernel:\n{g.console_tail()}")
         return sum(r.counter(i, "dpdk.0.tx_bursts") for i in (1, 2))
 
     def forbid(on):

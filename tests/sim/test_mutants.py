@@ -190,6 +190,7 @@ MUTANTS = {
     "outsiders_lowered": "Q2",
     "shared_loss_is_hole": "Q4",
     "second_side_refused": "Q4",
+    "yielding_side_feared": "Q2",
     "outvoting_unnoticed": "Q1",
     "counted_midway": "Q2",
     "outsider_replaces": "Q2",

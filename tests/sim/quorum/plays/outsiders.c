@@ -4,6 +4,11 @@
  */
 #include "tests/sim/quorum/plays/steps.h"
 
+static void last_three_are_old(struct cn_sim_options *o)
+{
+	o->release_040 = 1u << NODE_3 | 1u << NODE_4 | 1u << NODE_5;
+}
+
 /** Node 3 is left out for its lossy path from node 1, and then waits for all. */
 static void make_outsider(struct cn_untidy *u)
 {
@@ -287,7 +292,7 @@ static void play_lowered_beside_outsiders(struct cn_untidy *u)
 }
 
 /** last_man_standing has lowered the quorum. Three outsiders return, which are a majority by their
- * own rule, so node 1 must join them. */
+ * own rule and cannot yield, so node 1 must join them. */
 static void play_lowered_beside_majority(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
@@ -325,7 +330,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(silent_spare, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_spare, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lowered_beside_outsiders, 5, CN_UNTIDY_LAST_MAN, NULL),
-	CN_PLAY(lowered_beside_majority, 5, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(lowered_beside_majority, 5, CN_UNTIDY_LAST_MAN, last_three_are_old),
 };
 
 const struct cn_plays cn_plays_of_outsiders = {plays, CN_ARRAY_LEN(plays)};

@@ -175,6 +175,19 @@ static void play_early_half(struct cn_untidy *u)
 	repair(u, NODE_1, NODE_4);
 }
 
+/** Nodes 2 and 4 have been left out as in play_two_broken_paths(), and have a ring without quorum.
+ * Their paths return a moment apart. The three nodes that are connected first must not take the
+ * quorum from the fourth. */
+static void play_paths_return_apart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_3;
+	cut(u, NODE_1, NODE_2, 12 * o->patience);
+	pass(u, 6 * o->patience);
+	cut(u, NODE_3, NODE_4, 6 * o->patience + 2 * o->interval);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
@@ -188,6 +201,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
 	CN_PLAY(rivals_without_multicast, 2, CN_UNTIDY_TWO_NODE, multicast),
 	CN_PLAY(early_half, 4, CN_UNTIDY_TIE_LOWEST, patient),
+	CN_PLAY(paths_return_apart, 4, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(paths_return_apart, 4, CN_UNTIDY_LAST_MAN, patient),
 };
 
 const struct cn_plays cn_plays_of_rivals = {plays, CN_ARRAY_LEN(plays)};

@@ -85,6 +85,7 @@ MUTANTS = {
     "stranger_renewed": "Q1",
     "slow_merge_withdrawn": "Q2",
     "paused_leases_kept": "Q1",
+    "lost_device_counted": "Q1",
     "long_lease_kept": "Q1",
     "proposal_shortens_grant": "Q1",
     "proposal_keeps_lease": "Q1",

@@ -380,6 +380,29 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 	}
 }
 
+bool cn_lease_is_superseded(const struct cn_detector *d)
+{
+	bool later = false;
+
+	for (const struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
+		later |= node->member && node->head.quorum_seq > d->node[d->me].head.ring.seq;
+	}
+	return later;
+}
+
+/** The leases add up to a quorum with the device's vote only until a member has had a later quorum
+ * without us. The device has then voted for that one, or could not outvote it. Otherwise a node
+ * that wakes would keep its old quorum beside the new one for as long as it gathers. */
+static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
+{
+	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
+
+	if (quorum == CN_FORESEE_WITH_DEVICE) {
+		return !cn_lease_is_superseded(d) || CN_MUTANT(lost_device_counted);
+	}
+	return quorum == CN_FORESEE_YES;
+}
+
 /*
  * WITHDRAWAL. A node whose leases have not added up to a quorum for the grace period accepts
  * nobody. It then forms a ring of its own, which is the only way to make votequorum give the quorum
@@ -395,8 +418,8 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 	cn_ns grace_end;
 	struct cn_node_set members = cn_detector_members(d);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
-	bool backed = cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
-		      (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
+	bool backed =
+		has_enough(d, &backers) && (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
 
 	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
 	if (d->standing == CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_crossed) &&

@@ -64,6 +64,9 @@ void cn_lease_follow_patience(struct cn_detector *d, cn_ns now);
 /** Sets CN_PATH_EXPIRED in our row, and `renew_at`. O(n). @role owner */
 void cn_lease_expire(struct cn_detector *d, cn_ns now);
 
+/** @return true if a member of our ring has had a later quorum without us. O(n). @role owner */
+bool cn_lease_is_superseded(const struct cn_detector *d);
+
 /** Updates `standing` from the leases and the choice. O(n). @role owner */
 void cn_lease_judge(struct cn_detector *d, cn_ns now);
 

@@ -32,13 +32,8 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
  * such a pause. Nobody waits for our ring, so we wait until we withdraw. */
 static bool expects_members_back(const struct cn_detector *d)
 {
-	bool outvoted = false;
-
-	for (const struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
-		outvoted |= node->member && node->head.quorum_seq > d->node[d->me].head.ring.seq;
-	}
-	return outvoted && d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
-	       !CN_MUTANT(woken_leaves);
+	return d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
+	       cn_lease_is_superseded(d) && !CN_MUTANT(woken_leaves);
 }
 
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has

@@ -2,6 +2,7 @@
 /*
  * Plays in which the nodes see different faults or rules, and must agree on a ring.
  */
+#include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
 
 /** Nodes 1 and 2 agree on a ring without node 3, but node 2 dies before it forms. */
@@ -186,6 +187,33 @@ static void play_ring_before_agreement(struct cn_untidy *u)
 	u->together = 0;
 }
 
+/** After a short outage, node 2 first gets a heartbeat from node 1's start, which says that it
+ * hears nobody. It has waited in the queue of an address on a second link. Another was reordered
+ * just before the outage. */
+static void play_late_heartbeat(struct cn_untidy *u)
+{
+	static struct cn_heartbeat late;
+	const uint64_t before = u->votes.voter[NODE_2].ring_seq;
+	const cn_ns outage = 3 * u->sim->opt.interval;
+	uint8_t bytes[CN_HEARTBEAT_MAX];
+	uint32_t len;
+
+	late.head = detector(u, NODE_2)->node[NODE_1].head;
+	late.head.seq = 1;
+	len = cn_heartbeat_encode(&late, bytes);
+	u->together = u->keepers = all_nodes(u);
+	isolate(u, NODE_2, outage);
+	pass(u, outage / 8);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	pass(u, outage - outage / 8);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	pass(u, u->sim->opt.silence);
+	if (u->votes.voter[NODE_2].ring_seq != before) {
+		cn_check_fail(
+			&u->sim->check, "Q8", CN_TRACE_NONE, "a late heartbeat ends the ring");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lone_window, 4, CN_UNTIDY_LAST_MAN, NULL),
@@ -200,6 +228,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(late_repair, 4, CN_UNTIDY_MAJORITY, slow_hops),
 	CN_PLAY(remembered_loss, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(ring_before_agreement, 6, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(late_heartbeat, 3, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_choice = {plays, CN_ARRAY_LEN(plays)};

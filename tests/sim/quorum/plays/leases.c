@@ -270,6 +270,21 @@ static void play_outvoted_unawares(struct cn_untidy *u)
 	cn_untidy_hang(u, other, o->silence * 3 / 4);
 }
 
+/** Nodes 1 and 2 have got the device's vote while node 4 was frozen. It wakes without a path to
+ * node 1. Node 3 backs it, and those two would have quorum if the device voted for them. */
+static void play_outvoted_by_device(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cut(u, NODE_1, NODE_3, 5 * o->patience);
+	cut(u, NODE_2, NODE_3, 5 * o->patience);
+	cut(u, NODE_1, NODE_4, 5 * o->patience);
+	cn_untidy_freeze(u, NODE_4, 3 * o->patience);
+	pass(u, 3 * o->patience + 3 * o->interval);
+	expect_quorum(u, u->keepers);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(outvoted, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL),
@@ -290,6 +305,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(lost_claim, 4, CN_UNTIDY_TIE_LIST, NULL),
 	CN_PLAY(both_withdraw, 4, CN_UNTIDY_MAJORITY, slow_hops),
 	CN_PLAY(outvoted_unawares, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(outvoted_by_device, 4, CN_UNTIDY_DEVICE, patient),
 };
 
 const struct cn_plays cn_plays_of_leases = {plays, CN_ARRAY_LEN(plays)};

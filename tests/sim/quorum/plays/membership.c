@@ -2,6 +2,8 @@
 /*
  * Plays in which Totem's own timeouts and its failed list meet the detector.
  */
+#include "controlplane/membership/memb_state.h"
+#include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
 
 /** The quorum needs all three nodes that run. Node 3 gets the token but no frame of node 1, for
@@ -180,6 +182,31 @@ static void play_unheard_joiner(struct cn_untidy *u)
 	pass(u, 4 * (o->token + o->consensus));
 }
 
+/** Node 1 is gone. Node 2 gives its commit token up and creates another, and its JOIN in between
+ * does not take node 3 out of COMMIT. When a daemon stops, that JOIN can overtake the first token.
+ */
+static void play_abandoned_commit(struct cn_untidy *u)
+{
+	static struct cn_join join = {.nodeid = 3, .system_from = 3, .n_proc = 2, .proc = {2, 3}};
+	const struct cn_sim_options *o = &u->sim->opt;
+	uint8_t bytes[CN_WIRE_JOIN_MAX];
+	uint32_t len;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	cn_untidy_kill(u, NODE_1, 3 * o->token);
+	AWAIT(u, state(u, NODE_2) == CN_STATE_COMMIT);
+	cn_untidy_filter(u, NODE_2, NODE_3, CN_FILTER_JOINS, o->interval);
+	join.ring_seq = cn_effects_memb(u->sim->node[NODE_2]->effects)->ring_id.seq;
+	len = (uint32_t)cn_wire_join_encode(&join, bytes, sizeof bytes);
+	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = CN_MARK_CHOSEN;
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	cn_net_forge(u->sim->net, NODE_2, bytes, len);
+	pass(u, o->token / 2);
+	if (u->votes.voter[NODE_2].members != u->keepers) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 2 still waits for a ring");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
 	CN_PLAY(missed_frames, 4, CN_UNTIDY_DEVICE, miss_frames_soon),
@@ -195,6 +222,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(shared_loss, 5, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(deaf_accuser, 4, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(unheard_joiner, 4, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(abandoned_commit, 3, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_membership = {plays, CN_ARRAY_LEN(plays)};

@@ -3,7 +3,6 @@
  * Plays in which a node goes and returns: after a crash or an outage, without its disk, or as a
  * guest that was saved.
  */
-#include "controlplane/membership/memb_state.h"
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
 
@@ -244,23 +243,34 @@ static void play_saved_guest(struct cn_untidy *u)
 	}
 }
 
-/** Node 1 wakes after it was dropped, among busy hosts. The merged ring takes most of an interval
- * to form, and several to synchronise. Node 1 keeps its quorum and its place, as on Corosync. */
-static void play_slow_merge_after_pause(struct cn_untidy *u)
+/** A node wakes after it was dropped, beside a busy host. The merged ring takes most of an interval
+ * to form, and several to synchronise. The node keeps its quorum and its place, as on Corosync. */
+static void merge_slowly(struct cn_untidy *u, uint32_t paused, uint32_t busy)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
-	const struct cn_voter *woken = &u->votes.voter[NODE_1];
+	const struct cn_voter *woken = &u->votes.voter[paused];
 	const uint64_t before = woken->forming.seq;
 
-	cn_untidy_freeze(u, NODE_1, o->patience * 3 / 2);
+	cn_untidy_freeze(u, paused, o->patience * 3 / 2);
 	pass(u, o->patience * 3 / 2);
-	cn_untidy_hang(u, NODE_2, o->interval * 3 / 4);
+	cn_untidy_hang(u, busy, o->interval * 3 / 4);
 	AWAIT(u, woken->forming.seq != before);
-	cn_untidy_hang(u, NODE_2, 3 * o->interval);
+	cn_untidy_hang(u, busy, 3 * o->interval);
 	for (uint32_t i = 0; i < 16; i++) {
 		pass(u, o->interval / 2);
 		expect_quorum(u, all_nodes(u));
 	}
+}
+
+static void play_slow_merge_after_pause(struct cn_untidy *u)
+{
+	merge_slowly(u, NODE_1, NODE_2);
+}
+
+/** The device has voted for node 1 meanwhile. */
+static void play_slow_merge_with_device(struct cn_untidy *u)
+{
+	merge_slowly(u, NODE_2, NODE_1);
 }
 
 /** Node 3 starts, and hears the others, who do not hear it. It has no votes to yield. If it stayed
@@ -354,58 +364,6 @@ static void last_is_corosync(struct cn_sim_options *o)
 	o->silent = 1u << NODE_3;
 }
 
-/** After a short outage, node 2 first gets a heartbeat from node 1's start, which says that it
- * hears nobody. It has waited in the queue of an address on a second link. Another was reordered
- * just before the outage. */
-static void play_late_heartbeat(struct cn_untidy *u)
-{
-	static struct cn_heartbeat late;
-	const uint64_t before = u->votes.voter[NODE_2].ring_seq;
-	const cn_ns outage = 3 * u->sim->opt.interval;
-	uint8_t bytes[CN_HEARTBEAT_MAX];
-	uint32_t len;
-
-	late.head = detector(u, NODE_2)->node[NODE_1].head;
-	late.head.seq = 1;
-	len = cn_heartbeat_encode(&late, bytes);
-	u->together = u->keepers = all_nodes(u);
-	isolate(u, NODE_2, outage);
-	pass(u, outage / 8);
-	cn_net_forge(u->sim->net, NODE_2, bytes, len);
-	pass(u, outage - outage / 8);
-	cn_net_forge(u->sim->net, NODE_2, bytes, len);
-	pass(u, u->sim->opt.silence);
-	if (u->votes.voter[NODE_2].ring_seq != before) {
-		cn_check_fail(
-			&u->sim->check, "Q8", CN_TRACE_NONE, "a late heartbeat ends the ring");
-	}
-}
-
-/** Node 1 is gone. Node 2 gives its commit token up and creates another, and its JOIN in between
- * does not take node 3 out of COMMIT. When a daemon stops, that JOIN can overtake the first token.
- */
-static void play_abandoned_commit(struct cn_untidy *u)
-{
-	static struct cn_join join = {.nodeid = 3, .system_from = 3, .n_proc = 2, .proc = {2, 3}};
-	const struct cn_sim_options *o = &u->sim->opt;
-	uint8_t bytes[CN_WIRE_JOIN_MAX];
-	uint32_t len;
-
-	u->keepers = 1u << NODE_2 | 1u << NODE_3;
-	cn_untidy_kill(u, NODE_1, 3 * o->token);
-	AWAIT(u, state(u, NODE_2) == CN_STATE_COMMIT);
-	cn_untidy_filter(u, NODE_2, NODE_3, CN_FILTER_JOINS, o->interval);
-	join.ring_seq = cn_effects_memb(u->sim->node[NODE_2]->effects)->ring_id.seq;
-	len = (uint32_t)cn_wire_join_encode(&join, bytes, sizeof bytes);
-	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = CN_MARK_CHOSEN;
-	cn_net_forge(u->sim->net, NODE_2, bytes, len);
-	cn_net_forge(u->sim->net, NODE_2, bytes, len);
-	pass(u, o->token / 2);
-	if (u->votes.voter[NODE_2].members != u->keepers) {
-		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 2 still waits for a ring");
-	}
-}
-
 static const struct cn_directed plays[] = {
 	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(restarts, 2, CN_UNTIDY_MAJORITY, patient),
@@ -438,14 +396,14 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, patient),
 	CN_PLAY(slow_merge_after_pause, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(slow_merge_after_pause, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(slow_merge_with_device, 2, CN_UNTIDY_DEVICE, patient),
 	CN_PLAY(unheard_newcomer, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(half_wakes_apart, 4, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(lost_storage, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(lost_storage, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(lost_storage_held_down, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(reinstalled, 3, CN_UNTIDY_MAJORITY, last_is_corosync),
-	CN_PLAY(late_heartbeat, 3, CN_UNTIDY_MAJORITY, NULL),
-	CN_PLAY(abandoned_commit, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(restarts, 2, CN_UNTIDY_DEVICE, patient),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

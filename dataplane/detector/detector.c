@@ -4,6 +4,7 @@
  */
 #include "dataplane/detector/detector.h"
 
+#include "dataplane/detector/choice/accept.h"
 #include "dataplane/detector/choice/choose.h"
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/choice/propose.h"
@@ -316,6 +317,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	cn_listen_refresh(d, now);
 	cn_lease_expire(d, now);
 	cn_rejoin_judge(d, now);
+	cn_accept_await_paths(d, now);
 	choose_again(d, now);
 	cn_choose_limit_wait(d, now);
 	choose_again(d, now);

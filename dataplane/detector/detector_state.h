@@ -108,6 +108,7 @@ struct cn_detector {
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
 	struct cn_node_set indirect;   /**< members that need not be heard; see indirect.h */
+	struct cn_node_set returning;  /**< outsiders that yield, and have only just been reached */
 	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
 	bool row_unsent;               /**< our heartbeat has something new to say */
 	bool proposal_untaken;         /**< the proposal has changed since it was last taken */

@@ -167,6 +167,7 @@
 	X(shared_loss_is_hole, "a frame that two members keep missing ends each ring") \
 	X(second_side_refused, "outsiders are refused although they have the votes") \
 	X(yielding_side_feared, "outsiders that yield are admitted in the place of a member") \
+	X(yielding_side_kept_out, "outsiders that yield are refused for good") \
 	X(lost_device_counted, "a node that is outvoted still counts on the device's vote") \
 	X(outvoting_unnoticed, "a ring outvotes nobody until this node has counted its votes") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \

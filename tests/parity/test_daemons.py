@@ -76,6 +76,8 @@ CASES = [
         shows="two quorums [s]"),
     Row("case: with one node down, a daemon crashes and restarts", faults.crash_beside(3, 2),
         short=True),
+    *(Row(f"case: with a device, node {node} pauses until it is dropped", faults.pause((node,), 12),
+          2, device("ffsplit"), shows="dropped") for node in (1, 2)),
     Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
 ]
 

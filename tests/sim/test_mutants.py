@@ -192,6 +192,7 @@ MUTANTS = {
     "shared_loss_is_hole": "Q4",
     "second_side_refused": "Q4",
     "yielding_side_feared": "Q2",
+    "yielding_side_kept_out": "Q4",
     "outvoting_unnoticed": "Q1",
     "counted_midway": "Q2",
     "outsider_replaces": "Q2",

@@ -192,6 +192,32 @@ static bool keeps_device_vote(const struct cn_detector *d, const struct cn_node_
 	       cn_node_set_outside(&members, nodes) == 0 && !CN_MUTANT(device_vote_doubted);
 }
 
+/* Paths return one by one. Outsiders with the votes would be admitted as soon as they reach one
+ * member, in the place of a member that hears them a moment later. While they yield to our ring
+ * (rival.h) they are no second side, so their other paths get half of the patience. No longer,
+ * since they would have quorum if the paths to us broke again. */
+void cn_accept_await_paths(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set members = cn_detector_members(d);
+	bool has_peers = cn_node_set_count(&members) > 1 && !CN_MUTANT(yielding_side_feared);
+	struct cn_node_set returning = {0};
+
+	for (uint32_t i = 0; i < d->n && has_peers; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+		cn_ns since = node->hold_down.contact_since;
+
+		cn_node_set_put(&returning, i,
+			!node->member && node->head.suspended && node->head.can_yield &&
+				since != 0 &&
+				(cn_detector_awaits(d, since + d->silence_ns / 2, now) ||
+					CN_MUTANT(yielding_side_kept_out)));
+	}
+	if (cn_node_set_compare(&returning, &d->returning) != 0) {
+		d->returning = returning;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
+}
+
 /** Does the graph give us a set with quorum, and leave none to the nodes that it refuses? With
  * `two_node` those would be a second side with quorum. */
 static bool has_sole_quorum(struct cn_detector *d)
@@ -210,6 +236,7 @@ static bool has_sole_quorum(struct cn_detector *d)
 		cn_node_set_put(&refused, i,
 			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
 	}
+	cn_node_set_remove(&refused, &d->returning);
 	return (cn_foresee_is_undisputed(d, &best.nodes) || keeps_device_vote(d, &best.nodes)) &&
 	       !cn_foresee_is_second_side(d, &refused);
 }

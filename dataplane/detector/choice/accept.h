@@ -11,6 +11,7 @@
 #define CN_ACCEPT_H
 
 #include "dataplane/detector/node_set.h"
+#include "rings/base/time.h"
 
 struct cn_detector;
 
@@ -32,5 +33,8 @@ struct cn_path_classes {
  *       without quorum
  */
 void cn_accept_nodes(struct cn_detector *d);
+
+/** Updates d->returning, before the choice. O(n). @role owner */
+void cn_accept_await_paths(struct cn_detector *d, cn_ns now);
 
 #endif

@@ -114,8 +114,6 @@ bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_
 	return votes_of(d, nodes) >= needed;
 }
 
-/* A node that yields reports no quorum for as long as it hears ours (rival.h). If it counted here,
- * outsiders whose paths return one by one would replace the member that hears them last. */
 bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	uint64_t enough = CN_MAX(votes_of(d, nodes), (uint64_t)d->node[d->me].head.needed);
@@ -123,10 +121,7 @@ bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node
 	bool satisfied = d->n == 2 || CN_MUTANT(outsiders_lowered);
 
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(second_side_refused); i++) {
-		const struct cn_heartbeat_head *head = &d->node[i].head;
-
-		satisfied |= cn_node_set_has(nodes, i) && head->needed <= enough &&
-			     (!head->suspended || CN_MUTANT(yielding_side_feared));
+		satisfied |= cn_node_set_has(nodes, i) && d->node[i].head.needed <= enough;
 	}
 	return satisfied && cn_foresee_quorum(d, nodes) == CN_FORESEE_YES;
 }

@@ -34,8 +34,8 @@ bool cn_foresee_breaks_ties(const struct cn_detector *d);
  * among them: last_man_standing lowers the quorum on one node after the other. O(n). @role owner */
 bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes);
 
-/** @return true if these other nodes would have quorum by our rule and by that of one of them that
- * does not yield: last_man_standing lowers it only for the members. O(n). @role owner */
+/** @return true if these other nodes would have quorum by our rule and by that of one of them:
+ * last_man_standing lowers it only for the members. O(n). @role owner */
 bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node_set *nodes);
 
 #endif

@@ -391,7 +391,7 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 }
 
 /** The leases add up to a quorum with the device's vote only until a member has had a later quorum
- * without us. The device has then voted for that one, or could not outvote it. Otherwise a node
+ * without us. That quorum has the device's vote, or does not need it. Otherwise a node
  * that wakes would keep its old quorum beside the new one for as long as it gathers. */
 static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
 {

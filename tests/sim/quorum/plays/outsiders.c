@@ -4,11 +4,6 @@
  */
 #include "tests/sim/quorum/plays/steps.h"
 
-static void last_three_are_old(struct cn_sim_options *o)
-{
-	o->release_040 = 1u << NODE_3 | 1u << NODE_4 | 1u << NODE_5;
-}
-
 /** Node 3 is left out for its lossy path from node 1, and then waits for all. */
 static void make_outsider(struct cn_untidy *u)
 {
@@ -292,7 +287,7 @@ static void play_lowered_beside_outsiders(struct cn_untidy *u)
 }
 
 /** last_man_standing has lowered the quorum. Three outsiders return, which are a majority by their
- * own rule and cannot yield, so node 1 must join them. */
+ * own rule, so node 1 must join them once it has waited for their paths to node 2. */
 static void play_lowered_beside_majority(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
@@ -304,7 +299,7 @@ static void play_lowered_beside_majority(struct cn_untidy *u)
 	for (uint32_t i = NODE_3; i <= NODE_5; i++) {
 		cut(u, NODE_2, i, 3 * token);
 	}
-	pass(u, token / 2);
+	pass(u, token);
 	expect_ring(u, token);
 }
 
@@ -330,7 +325,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(silent_spare, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_spare, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lowered_beside_outsiders, 5, CN_UNTIDY_LAST_MAN, NULL),
-	CN_PLAY(lowered_beside_majority, 5, CN_UNTIDY_LAST_MAN, last_three_are_old),
+	CN_PLAY(lowered_beside_majority, 5, CN_UNTIDY_LAST_MAN, NULL),
 };
 
 const struct cn_plays cn_plays_of_outsiders = {plays, CN_ARRAY_LEN(plays)};

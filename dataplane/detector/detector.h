@@ -122,8 +122,8 @@ void cn_detector_ring_down(struct cn_detector *d);
 /**
  * A node that receives no frames leaves by itself, which blames it for any broken path to it.
  *
- * @return how long it should wait for the detector's choice first: 0, unless the other
- *         members lack the votes without it. O(n)
+ * @return how long it should wait first: for the detector's choice if the other members lack
+ *         the votes without it, and otherwise only in a patient ring, for a late path. O(n)
  * @role owner
  */
 cn_ns cn_detector_stay(const struct cn_detector *d);

@@ -112,6 +112,7 @@ MUTANTS = {
     "awaited_refused": "Q2",
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
+    "late_successor_dropped": "Q8",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

@@ -206,14 +206,17 @@ void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 	}
 }
 
+/* After an outage the paths return one by one, and a fast ring makes `fail_recv_const` rotations
+ * in milliseconds. So a patient node stays for as long as a link may take to come up. */
 cn_ns cn_detector_stay(const struct cn_detector *d)
 {
 	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->choice;
+	bool awaits_link = cn_detector_ring_is_patient(d) && !CN_MUTANT(late_successor_dropped);
 
 	cn_node_set_put(&others, d->me, false);
 	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
 		cn_foresee_quorum(d, &others) == CN_FORESEE_YES) {
-		return 0;
+		return awaits_link ? d->conf.link_delay_ns : 0;
 	}
 	/* To notice a silence, and for the leases to end. */
 	return 2 * d->silence_ns;

@@ -18,6 +18,12 @@ static void patient_and_busy(struct cn_sim_options *o)
 	o->load_budget = 2000;
 }
 
+static void patient_and_soon_missing(struct cn_sim_options *o)
+{
+	patient(o);
+	miss_frames_soon(o);
+}
+
 static void short_on_node_3(struct cn_sim_options *o)
 {
 	patient(o);
@@ -296,6 +302,17 @@ static void play_late_paths(struct cn_untidy *u)
 	cut(u, NODE_3, NODE_5, o->patience + o->interval / 3);
 }
 
+/** After an outage, the path from node 3's successor returns last, as when that host has to wait
+ * for its next ARP request. Node 3 gets the token meanwhile, but not the frames that it asks for. */
+static void play_late_successor(struct cn_untidy *u)
+{
+	const cn_ns token = u->sim->opt.silence;
+
+	u->together = u->keepers = all_nodes(u);
+	fail_switch(u, token / 2);
+	cn_untidy_lose(u, NODE_4, NODE_3, 100, token * 9 / 8);
+}
+
 /** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
@@ -434,6 +451,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(late_paths, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(cut_off_and_stalling, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(crash_beside_outsider, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

@@ -20,6 +20,7 @@ CASES = [("", None),
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", help="(not used)")
+    parser.add_argument("--full", action="store_true", help="(the same)")
     parser.parse_args()
     if shutil.which("spin") is None:
         print("spin is not installed")

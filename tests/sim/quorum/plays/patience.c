@@ -303,7 +303,7 @@ static void play_late_paths(struct cn_untidy *u)
 }
 
 /** After an outage, the path from node 3's successor returns last, as when that host has to wait
- * for its next ARP request. Node 3 gets the token meanwhile, but not the frames that it asks for. */
+ * for its next ARP request. Node 3 gets the token meanwhile, but not the frames that it lacks. */
 static void play_late_successor(struct cn_untidy *u)
 {
 	const cn_ns token = u->sim->opt.silence;

@@ -54,7 +54,7 @@ struct cn_totem {
 	cn_ns stay_ns;         /**< see cn_totem_stay() */
 	cn_ns hold_limit;      /**< cn_totem_limit_hold() */
 	bool relays;           /**< cn_totem_relay() */
-	cn_ns aru_still_at;    /**< since when the ring's aru_count has been counting */
+	cn_ns aru_still_at;    /**< when the ring's aru_count reached conf.fail_recv */
 	uint32_t hole_seq;     /**< first frame that we miss */
 	uint32_t hole_count;   /**< visits in a row at which a request for it came back */
 	bool got_twice;        /**< a frame that we had has come again since the last visit */

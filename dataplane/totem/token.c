@@ -140,7 +140,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	update_counts(t, tok, counted + v->mcasts);
 	r->aru_count = tok->aru == last_aru && tok->aru_addr != 0 ? r->aru_count + 1 : 0;
 	r->aru_addr = tok->aru_addr;
-	t->aru_still_at = r->aru_count <= 1 ? now : t->aru_still_at;
+	t->aru_still_at = r->aru_count <= t->conf.fail_recv ? now : t->aru_still_at;
 	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me) {
 		cn_send_unsent(t, 0);
 		fail_to_receive(t, tok, now);

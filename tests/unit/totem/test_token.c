@@ -287,7 +287,7 @@ static void token__own_aru_stands_still_but_told_to_stay__leaves_later(void **st
 		fx.c.now += CN_MS(1);
 	}
 	assert_int_equal(fx.c.node[1].why, CN_DOWN_FAIL_RECV);
-	assert_int_equal(visits, 101);
+	assert_int_equal(visits, 40 + 100);
 }
 
 /* Tokens that are not ours, or lie. */

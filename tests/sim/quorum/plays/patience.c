@@ -313,6 +313,19 @@ static void play_late_successor(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_4, NODE_3, 100, token * 9 / 8);
 }
 
+/** That path also fails first, and the outage is longer than node 3 would wait for it. */
+static void play_early_and_late_successor(struct cn_untidy *u)
+{
+	const cn_ns token = u->sim->opt.silence;
+	const struct cn_totem *t = u->sim->node[NODE_3]->core->totem;
+
+	u->together = u->keepers = all_nodes(u);
+	cn_untidy_lose(u, NODE_4, NODE_3, 100, token);
+	AWAIT(u, t->ring->aru_count > 1);
+	fail_switch(u, token * 7 / 8);
+	cn_untidy_lose(u, NODE_4, NODE_3, 100, token * 3 / 2);
+}
+
 /** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
@@ -452,6 +465,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(cut_off_and_stalling, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(crash_beside_outsider, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
+	CN_PLAY(early_and_late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

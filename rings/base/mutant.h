@@ -168,6 +168,7 @@
 	X(second_side_refused, "outsiders are refused although they have the votes") \
 	X(yielding_side_feared, "outsiders that yield are admitted in the place of a member") \
 	X(yielding_side_kept_out, "outsiders that yield are refused for good") \
+	X(yielding_side_held, "outsiders that yield are held down while a member admits them") \
 	X(late_successor_dropped, "a patient node leaves as soon as it has missed frames") \
 	X(lost_device_counted, "a node that is outvoted still counts on the device's vote") \
 	X(outvoting_unnoticed, "a ring outvotes nobody until this node has counted its votes") \

@@ -194,6 +194,7 @@ MUTANTS = {
     "second_side_refused": "Q4",
     "yielding_side_feared": "Q2",
     "yielding_side_kept_out": "Q4",
+    "yielding_side_held": "Q8",
     "outvoting_unnoticed": "Q1",
     "counted_midway": "Q2",
     "outsider_replaces": "Q2",

@@ -9,8 +9,9 @@
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
-/** Reasons to refuse a path that is not broken; bits. */
-enum refusal { REFUSE_LOSS = 1, REFUSE_ADMISSION = 2 };
+/** Reasons to refuse a path that is not broken; bits. The last takes the hold-down out of the
+ * conditions of admission. */
+enum refusal { REFUSE_LOSS = 1, REFUSE_ADMISSION = 2, SPARE_HELD = 4 };
 
 static void classify_paths(struct cn_detector *d)
 {
@@ -170,7 +171,7 @@ static void connect_usable(
 
 		*usable = (refusals & REFUSE_LOSS) != 0 ? good_enough(d, i, trusted)
 							: d->paths.working[i];
-		if ((refusals & REFUSE_ADMISSION) != 0) {
+		if ((refusals & (REFUSE_ADMISSION | SPARE_HELD)) == REFUSE_ADMISSION) {
 			cn_node_set_remove(usable, &d->paths.held[i]);
 		}
 		cn_node_set_put(usable, i, true);
@@ -193,9 +194,9 @@ static bool keeps_device_vote(const struct cn_detector *d, const struct cn_node_
 }
 
 /* Paths return one by one. Outsiders with the votes would be admitted as soon as they reach one
- * member, in the place of a member that hears them a moment later. While they yield to our ring
- * (rival.h) they are no second side, so their other paths get half of the patience. No longer,
- * since they would have quorum if the paths to us broke again. */
+ * member, in the place of a member that hears them a moment later. While they yield (rival.h)
+ * they report no quorum, so their other paths get half of the patience. They get no more, since
+ * they would have quorum if their paths to us broke again. */
 void cn_accept_await_paths(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set members = cn_detector_members(d);
@@ -219,8 +220,9 @@ void cn_accept_await_paths(struct cn_detector *d, cn_ns now)
 }
 
 /** Does the graph give us a set with quorum, and leave none to the nodes that it refuses? With
- * `two_node` those would be a second side with quorum. */
-static bool has_sole_quorum(struct cn_detector *d)
+ * `two_node` those would be a second side with quorum.
+ * @param awaited refused nodes that do not count for that side */
+static bool has_sole_quorum(struct cn_detector *d, const struct cn_node_set *awaited)
 {
 	struct cn_node_set refused = {0};
 	struct cn_node_set among = d->graph.connected[d->me];
@@ -236,7 +238,7 @@ static bool has_sole_quorum(struct cn_detector *d)
 		cn_node_set_put(&refused, i,
 			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
 	}
-	cn_node_set_remove(&refused, &d->returning);
+	cn_node_set_remove(&refused, awaited);
 	return (cn_foresee_is_undisputed(d, &best.nodes) || keeps_device_vote(d, &best.nodes)) &&
 	       !cn_foresee_is_second_side(d, &refused);
 }
@@ -373,8 +375,14 @@ void cn_accept_nodes(struct cn_detector *d)
 	culprits = find_culprits(d, &known, &trusted);
 	cn_node_set_remove(&trusted, &culprits);
 	connect_usable(d, &trusted, refusals);
+	/* We wait for the paths of a second side, but not for its hold-down. A member that waits no
+	 * longer, or runs an older release, would meanwhile go with that side and leave us out. */
+	if (!cn_node_set_is_empty(&d->returning) && !has_sole_quorum(d, &(struct cn_node_set){0}) &&
+		!CN_MUTANT(yielding_side_held)) {
+		connect_usable(d, &trusted, refusals | SPARE_HELD);
+	}
 	while (relax(d, refusals) != refusals && cn_node_set_outside(&d->reachable, usable) != 0 &&
-		!has_sole_quorum(d)) {
+		!has_sole_quorum(d, &d->returning)) {
 		refusals = relax(d, refusals);
 		connect_usable(d, &trusted, refusals);
 	}

@@ -29,7 +29,7 @@ struct cn_path_classes {
  * Sets CN_PATH_ACCEPTED in our row, and d->reachable. d->graph then connects the nodes that may
  * share a ring.
  *
- * @role owner; O(n^2 / 64); up to two bounded searches if a path is refused, and two more
+ * @role owner; O(n^2 / 64); up to three bounded searches if a path is refused, and two more
  *       without quorum
  */
 void cn_accept_nodes(struct cn_detector *d);

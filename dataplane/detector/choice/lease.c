@@ -394,8 +394,8 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 }
 
 /** The leases add up to a quorum with the device's vote only until a member has had a later quorum
- * without us. That quorum has the device's vote, or does not need it. Otherwise a node
- * that wakes would keep its old quorum beside the new one for as long as it gathers. */
+ * without us. That quorum has the device's vote, or does not need it. Otherwise a node that
+ * wakes would keep its old quorum beside the new one for as long as it gathers. */
 static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
 {
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);

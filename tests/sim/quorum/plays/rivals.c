@@ -188,6 +188,30 @@ static void play_paths_return_apart(struct cn_untidy *u)
 	cut(u, NODE_3, NODE_4, 6 * o->patience + 2 * o->interval);
 }
 
+/** The same outsiders lose their other paths too. They reach node 1 again, and node 3 just before
+ * node 1 stops waiting for that. Node 3 must not be left out while it would hold them down. */
+static void play_members_reached_apart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const cn_ns away = 6 * o->patience;
+	const cn_ns apart = o->patience / 2 - 2 * o->interval;
+	uint64_t before;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_3;
+	cut(u, NODE_1, NODE_2, 3 * away);
+	pass(u, away);
+	cut(u, NODE_3, NODE_4, 2 * away + apart);
+	pass(u, away);
+	cut(u, NODE_1, NODE_4, away);
+	cut(u, NODE_3, NODE_2, away + apart);
+	before = u->votes.voter[NODE_1].forming.seq;
+	u->end += o->patience;
+	AWAIT(u, u->votes.voter[NODE_1].forming.seq != before);
+	if (!detector(u, NODE_1)->node[NODE_3].member) {
+		cn_check_fail(&u->sim->check, "Q8", CN_TRACE_NONE, "node 1 leaves node 3 out");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
@@ -203,6 +227,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(early_half, 4, CN_UNTIDY_TIE_LOWEST, patient),
 	CN_PLAY(paths_return_apart, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(paths_return_apart, 4, CN_UNTIDY_LAST_MAN, patient),
+	CN_PLAY(members_reached_apart, 4, CN_UNTIDY_LAST_MAN, patient),
 };
 
 const struct cn_plays cn_plays_of_rivals = {plays, CN_ARRAY_LEN(plays)};

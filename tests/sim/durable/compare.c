@@ -26,28 +26,30 @@ bool compare_digest(void *context, uint64_t part, uint64_t *digest, uint64_t *ne
 		return false;
 	}
 	*digest = s->state.hash + (s == check.odd && part == LAST_PART);
-	if (s == check.odd && part == LAST_PART) {
-		/* A sole voter is the majority, whatever its state, so the others differ. */
-		for (struct slot *t = run.slots; t < run.slots + run.n_slots; t++) {
-			t->was_faulty |= t == s || s->d->history.voters.n == 1;
-		}
-	}
+	s->was_faulty |= s == check.odd && part == LAST_PART;
 	*next = part == 0 ? LAST_PART : 0;
 	check.parts[s->idx] |= 1u << part;
 	return true;
 }
 
+/**
+ * A sole voter is the majority, whatever its state, so the others differ. The voters are those of
+ * the compared entry: more may have been added by the time that a replica has applied it.
+ */
+static bool odd_is_majority(void)
+{
+	return check.odd != NULL && check.c.voters.n == 1 &&
+	       check.c.voters.ids[0] == check.odd->node->id;
+}
+
 static void judge(const struct cn_compared *r)
 {
 	const struct slot *s = &run.slots[r->id - 1];
-	/* A sole voter is the majority, whatever its state. */
-	const bool outvotes = check.odd != NULL && check.c.voters.n == 1 &&
-			      check.c.voters.ids[0] == check.odd->node->id;
 
 	if (r->difference != CN_DIFFERENCE_NONE && check.odd == NULL) {
 		VIOLATE("D13", "equal replicas differ at index %lu", r->first_index);
 	}
-	if (!outvotes &&
+	if (!odd_is_majority() &&
 		(s == check.odd ? cn_compared_is_equal(r) : r->difference == CN_DIFFERENCE_ODD)) {
 		VIOLATE("D13", "the verdict on replica %u is wrong", r->id);
 	}
@@ -70,7 +72,14 @@ static void begin_check(uint32_t timeout_tokens)
 /** @return whether the check goes on */
 static bool advance(void)
 {
-	if (cn_comparison_tick(&check.c, run.sim->now)) {
+	const bool goes_on = cn_comparison_tick(&check.c, run.sim->now);
+
+	if (check.c.phase >= CN_COMPARISON_TELLING && odd_is_majority()) {
+		for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+			s->was_faulty |= check.odd->was_faulty;
+		}
+	}
+	if (goes_on) {
 		return true;
 	}
 	for (uint32_t i = 0; i < check.c.n; i++) {

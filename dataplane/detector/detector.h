@@ -123,7 +123,8 @@ void cn_detector_ring_down(struct cn_detector *d);
  * A node that receives no frames leaves by itself, which blames it for any broken path to it.
  *
  * @return how long it should wait first: for the detector's choice if the other members lack
- *         the votes without it, and otherwise only in a patient ring, for a late path. O(n)
+ *         the votes without it. Otherwise only a patient node waits: until it would have missed
+ *         heartbeats too, and if it has, for as long as a link may take to come up. O(n)
  * @role owner
  */
 cn_ns cn_detector_stay(const struct cn_detector *d);

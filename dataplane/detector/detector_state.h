@@ -127,6 +127,7 @@ struct cn_detector {
 	cn_ns ran_at;                  /**< of the last cn_detector_on_time() */
 	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
+	cn_ns overdue_at;              /**< a member's heartbeat was last found to be overdue */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
 	cn_ns merge_until;             /**< the grace period of a merging node waits until then */
 	cn_ns withdrawn_at;            /**< when CN_STANDING_WITHDRAWN was due */

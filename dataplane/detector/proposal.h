@@ -15,7 +15,7 @@
 /** The lists are ascending, and include this node. */
 struct cn_proposal {
 	cn_ns silence_ns;   /**< a chosen node may take so long to propose the same */
-	cn_ns stay_ns;      /**< cn_detector_stay(), for the recovery */
+	cn_ns stay_ns;      /**< cn_lease_stay_in_recovery() */
 	uint32_t n_awaited; /**< leases that have held a proposal up since the last ring */
 	bool suspended;     /**< not for membership: this node yields; see choice/rival.h */
 	uint32_t n_chosen;

@@ -113,6 +113,8 @@ MUTANTS = {
     "rejoins_early": "Q11",
     "late_path_dropped": "Q8",
     "late_successor_dropped": "Q8",
+    "outage_unnoticed": "Q8",
+    "outage_presumed": "Q4",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

@@ -174,8 +174,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"send again what it lacks, a new ring forms. If nobody can send a "
 			"missing packet again, the ring ends after 50 rotations, whatever this "
 			"value is. A node that the quorum needs first waits twice the patience. If "
-			"all members have Corosync's patience, any other first waits for the link "
-			"delay."},
+			"all members have Corosync's patience, any other first waits for three "
+			"heartbeat intervals, or for the link delay if it misses heartbeats too."},
 	{"totem.seqno_unchanged_const", U32, RUNTIME, .unit = "rotations", .deflt = "30",
 		CONF(totem.seqno_unchanged_rotations), FLAGS(ZERO),
 		.help = "After so many rotations without traffic the token is held."},

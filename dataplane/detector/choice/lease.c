@@ -8,6 +8,7 @@
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/choice/lease_compat.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/listen.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
@@ -206,9 +207,8 @@ void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 	}
 }
 
-/* After an outage the paths return one by one, and a fast ring makes `fail_recv_const` rotations
- * in milliseconds. So a patient node stays for as long as a link may take to come up. */
-cn_ns cn_detector_stay(const struct cn_detector *d)
+/** @param for_path how long a patient node waits for a path that may return */
+static cn_ns stay(const struct cn_detector *d, cn_ns for_path)
 {
 	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->choice;
 	bool awaits_link = cn_detector_ring_is_patient(d) && !CN_MUTANT(late_successor_dropped);
@@ -216,10 +216,28 @@ cn_ns cn_detector_stay(const struct cn_detector *d)
 	cn_node_set_put(&others, d->me, false);
 	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
 		cn_foresee_quorum(d, &others) == CN_FORESEE_YES) {
-		return awaits_link ? d->conf.link_delay_ns : 0;
+		return awaits_link ? for_path : 0;
 	}
 	/* To notice a silence, and for the leases to end. */
 	return 2 * d->silence_ns;
+}
+
+/* After an outage the paths return one by one, and a fast ring makes `fail_recv_const` rotations
+ * in milliseconds. A path that loses only frames will not return, and must not stall the ring. */
+cn_ns cn_detector_stay(const struct cn_detector *d)
+{
+	const cn_ns delay = d->conf.link_delay_ns;
+	const bool has_outage = d->overdue_at != 0 && d->ran_at < d->overdue_at + delay;
+
+	if ((has_outage && !CN_MUTANT(outage_unnoticed)) || CN_MUTANT(outage_presumed)) {
+		return stay(d, delay);
+	}
+	return stay(d, cn_ns_min(CN_OUTAGE_INTERVALS * d->conf.interval_ns, delay));
+}
+
+cn_ns cn_lease_stay_in_recovery(const struct cn_detector *d)
+{
+	return stay(d, d->conf.link_delay_ns);
 }
 
 void cn_detector_resign(struct cn_detector *d, cn_ns now)

@@ -88,4 +88,8 @@ bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx);
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
 	struct cn_node_set *ret_holders);
 
+/** @return as cn_detector_stay(), for a recovery. That follows a fault, so a patient node always
+ * allows for a late path. O(n). @role owner */
+cn_ns cn_lease_stay_in_recovery(const struct cn_detector *d);
+
 #endif

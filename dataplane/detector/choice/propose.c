@@ -141,7 +141,7 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 		note_awaited(d, &wanted, holders);
 		wanted = while_waiting(d, &wanted, holders);
 	}
-	d->proposal_untaken |= d->stay_ns != cn_detector_stay(d);
+	d->proposal_untaken |= d->stay_ns != cn_lease_stay_in_recovery(d);
 	set_proposal(d, &wanted);
 	compare_with_ring(d);
 }
@@ -156,7 +156,7 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	ret->silence_ns = d->silence_ns;
 	ret->suspended = d->node[d->me].head.suspended;
 	ret->n_awaited = cn_node_set_count(&d->awaited);
-	d->stay_ns = cn_detector_stay(d);
+	d->stay_ns = cn_lease_stay_in_recovery(d);
 	ret->stay_ns = d->stay_ns;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {

@@ -333,6 +333,13 @@ void cn_detector_on_pong(struct cn_detector *d)
 	cn_detector_announce(d, CN_HEARTBEAT_HUNG, false);
 }
 
+static bool is_overdue(const struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
+{
+	cn_ns heard_at = cn_ns_min(node->unicast_at, d->conf.multicast ? node->multicast_at : now);
+
+	return now > heard_at + d->conf.interval_ns * 3 / 2;
+}
+
 void cn_listen_periodic(struct cn_detector *d, cn_ns now)
 {
 	d->misses_multicast = false;
@@ -340,6 +347,9 @@ void cn_listen_periodic(struct cn_detector *d, cn_ns now)
 		const struct cn_detector_node *node = &d->node[i];
 
 		measure_loss(d, i, now);
+		if (i != d->me && node->member && is_overdue(d, node, now)) {
+			d->overdue_at = now;
+		}
 		d->misses_multicast |=
 			node->multicast_at != 0 &&
 			node->unicast_at > node->multicast_at + 2 * d->conf.interval_ns;

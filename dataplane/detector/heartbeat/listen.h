@@ -8,6 +8,9 @@
 
 #include "rings/base/time.h"
 
+/** A path that fails has set `overdue_at` within so many heartbeat intervals. */
+#define CN_OUTAGE_INTERVALS 3u
+
 struct cn_detector;
 
 /** The last ping to this node's control thread, without which no ring forms. */
@@ -21,7 +24,8 @@ enum cn_ping_state {
 /** Updates whom our row calls heard and held, and `refresh_at`. O(n). @role owner */
 void cn_listen_refresh(struct cn_detector *d, cn_ns now);
 
-/** Once an interval: updates the loss in our row, and looks after the pings. O(n). @role owner */
+/** Once an interval: updates the loss in our row and `overdue_at`, and looks after the pings. O(n).
+ * @role owner */
 void cn_listen_periodic(struct cn_detector *d, cn_ns now);
 
 /** What the node has said no longer counts. @role owner */

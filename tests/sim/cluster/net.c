@@ -48,6 +48,7 @@ struct path {
 	uint32_t n_blocks;
 	uint32_t loss_ppm;
 	cn_ns loss_until;
+	cn_ns frames_lost_until;
 };
 
 struct cn_net {
@@ -273,6 +274,7 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	}
 	if (n->down[from] || n->down[to] || path->n_blocks != 0 ||
 		(n->sim->now < path->loss_until && strikes(n, path->loss_ppm, CN_FAULT_LOSS)) ||
+		(n->sim->now < path->frames_lost_until && is_plain_frame(p, to)) ||
 		is_stuck(n, from, to, p->len) || strikes(n, o->loss_ppm, CN_FAULT_LOSS) ||
 		(token && strikes(n, o->token_loss_ppm, CN_FAULT_TOKEN_LOSS)) || damage(n, &sent)) {
 		return;
@@ -550,6 +552,11 @@ void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_
 {
 	path_of(n, from, to)->loss_ppm = ppm;
 	path_of(n, from, to)->loss_until = until;
+}
+
+void cn_net_lose_frames(struct cn_net *n, uint32_t from, uint32_t to, cn_ns until)
+{
+	path_of(n, from, to)->frames_lost_until = until;
 }
 
 void cn_net_lose_nth(struct cn_net *n, uint32_t nth)

@@ -38,6 +38,9 @@ void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on);
 /** Until that time, this share of what node `from` sends to node `to` is lost [ppm]. */
 void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_ns until);
 
+/** Until that time, the path loses frames without a token, and nothing else. Not below knet. */
+void cn_net_lose_frames(struct cn_net *n, uint32_t from, uint32_t to, cn_ns until);
+
 /** Loses the nth datagram from now on, not counting frames without a token; 0: none. */
 void cn_net_lose_nth(struct cn_net *n, uint32_t nth);
 

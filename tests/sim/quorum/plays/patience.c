@@ -3,6 +3,7 @@
  * Plays with Corosync's patience, on all nodes or on some.
  */
 #include "dataplane/totem/instance.h"
+#include "tests/sim/cluster/net.h"
 #include "tests/sim/quorum/plays/steps.h"
 
 static void patient_but_node_3(struct cn_sim_options *o)
@@ -22,6 +23,12 @@ static void patient_and_soon_missing(struct cn_sim_options *o)
 {
 	patient(o);
 	miss_frames_soon(o);
+}
+
+static void soon_missing_without_knet(struct cn_sim_options *o)
+{
+	patient_and_soon_missing(o);
+	o->knet = NULL;
 }
 
 static void short_on_node_3(struct cn_sim_options *o)
@@ -326,6 +333,29 @@ static void play_early_and_late_successor(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_4, NODE_3, 100, token * 3 / 2);
 }
 
+/** That path alone fails, and node 3 lacks frames before it lacks a heartbeat. */
+static void play_successor_blip(struct cn_untidy *u)
+{
+	u->together = u->keepers = all_nodes(u);
+	cn_untidy_lose(u, NODE_4, NODE_3, 100, detector(u, NODE_3)->conf.link_delay_ns * 3 / 4);
+}
+
+/** That path carries heartbeats but no frames, as with a wrong MTU. Nothing says that it will
+ * return, and the outage before is long over, so node 3 must not stall the ring for it. */
+static void play_successor_without_frames(struct cn_untidy *u)
+{
+	const cn_ns link_delay = detector(u, NODE_3)->conf.link_delay_ns;
+
+	u->keepers = all_nodes(u);
+	fail_switch(u, u->sim->opt.silence / 2);
+	pass(u, u->sim->opt.silence + link_delay);
+	u->keepers &= ~(1u << NODE_3);
+	cn_untidy_lose(u, NODE_4, NODE_3, 0, link_delay);
+	cn_net_lose_frames(u->sim->net, NODE_4, NODE_3, u->sim->now + link_delay);
+	AWAIT(u, u->sim->node[NODE_3]->core->totem->ring->aru_count > u->sim->opt.fail_recv);
+	expect_ring(u, (CN_OUTAGE_INTERVALS + 2) * u->sim->opt.interval);
+}
+
 /** Node 3 gives the silent node 1 up after totem.token, and node 2 must not keep it waiting. */
 static void play_mixed_patience(struct cn_untidy *u)
 {
@@ -466,6 +496,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(crash_beside_outsider, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 	CN_PLAY(early_and_late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
+	CN_PLAY(successor_blip, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
+	CN_PLAY(successor_without_frames, 4, CN_UNTIDY_MAJORITY, soon_missing_without_knet),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

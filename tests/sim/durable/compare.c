@@ -33,8 +33,8 @@ bool compare_digest(void *context, uint64_t part, uint64_t *digest, uint64_t *ne
 }
 
 /**
- * A sole voter is the majority, whatever its state, so the others differ. The voters are those of
- * the compared entry: more may have been added by the time that a replica has applied it.
+ * A sole voter is the majority, whatever its state, so the others differ. The replies name the
+ * voters of the moment of the request: more may have been added by the time of a replica's digest.
  */
 static bool odd_is_majority(void)
 {
@@ -75,8 +75,9 @@ static bool advance(void)
 	const bool goes_on = cn_comparison_tick(&check.c, run.sim->now);
 
 	if (check.c.phase >= CN_COMPARISON_TELLING && odd_is_majority()) {
-		for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
-			s->was_faulty |= check.odd->was_faulty;
+		for (const struct cn_compared *r = check.c.replicas;
+			r < check.c.replicas + check.c.n; r++) {
+			run.slots[r->id - 1].was_faulty |= r->difference == CN_DIFFERENCE_ODD;
 		}
 	}
 	if (goes_on) {

@@ -123,8 +123,8 @@ void cn_detector_ring_down(struct cn_detector *d);
  * A node that receives no frames leaves by itself, which blames it for any broken path to it.
  *
  * @return how long it should wait first: for the detector's choice if the other members lack
- *         the votes without it. Otherwise only a patient node waits: until it would have missed
- *         heartbeats too, and if it has, for as long as a link may take to come up. O(n)
+ *         the votes without it. Otherwise only a patient node waits: for the link delay if
+ *         a member's heartbeats are missing too, or else for the time that it takes to tell. O(n)
  * @role owner
  */
 cn_ns cn_detector_stay(const struct cn_detector *d);

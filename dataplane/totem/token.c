@@ -95,10 +95,14 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 #define STAY_ROTATIONS 16u
 
 /** Leaves the ring. While this node is to stay, the retransmit timer passes the token on instead,
- * so that the stalled ring does not spin. */
+ * so that the stalled ring does not spin. The stay takes those rotations as well as its time, so
+ * that a pause or an outage, in which no token moves, does not use it up. */
 static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 {
-	if (now - t->aru_still_at >= t->stay_ns) {
+	const bool has_rotated = t->ring->aru_count - t->conf.fail_recv > STAY_ROTATIONS ||
+				 CN_MUTANT(pause_uses_up_stay);
+
+	if (t->stay_ns == 0 || (has_rotated && now - t->aru_still_at >= t->stay_ns)) {
 		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);
 		return;
 	}
@@ -140,7 +144,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	update_counts(t, tok, counted + v->mcasts);
 	r->aru_count = tok->aru == last_aru && tok->aru_addr != 0 ? r->aru_count + 1 : 0;
 	r->aru_addr = tok->aru_addr;
-	t->aru_still_at = r->aru_count <= t->conf.fail_recv ? now : t->aru_still_at;
+	t->aru_still_at = r->aru_count <= CN_MAX(t->conf.fail_recv, 1u) ? now : t->aru_still_at;
 	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me) {
 		cn_send_unsent(t, 0);
 		fail_to_receive(t, tok, now);

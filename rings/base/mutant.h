@@ -172,6 +172,7 @@
 	X(late_successor_dropped, "a patient node leaves as soon as it has missed frames") \
 	X(outage_unnoticed, "a patient node that misses heartbeats too does not wait longer") \
 	X(outage_presumed, "a patient node waits for a path that loses only frames") \
+	X(pause_uses_up_stay, "a node that misses frames leaves as soon as it wakes") \
 	X(lost_device_counted, "a node that is outvoted still counts on the device's vote") \
 	X(outvoting_unnoticed, "a ring outvotes nobody until this node has counted its votes") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \

@@ -115,6 +115,7 @@ MUTANTS = {
     "late_successor_dropped": "Q8",
     "outage_unnoticed": "Q8",
     "outage_presumed": "Q4",
+    "pause_uses_up_stay": "Q8",
     "incumbent_ignored": "Q1",
     "never_yields": "Q1",
     "rival_untold": "Q1",

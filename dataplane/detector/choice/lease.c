@@ -223,7 +223,8 @@ static cn_ns stay(const struct cn_detector *d, cn_ns for_path)
 }
 
 /* After an outage the paths return one by one, and a fast ring makes `fail_recv_const` rotations
- * in milliseconds. A path that loses only frames will not return, and must not stall the ring. */
+ * in milliseconds. A path that loses only frames has no outage, and must not stall the ring so
+ * long. */
 cn_ns cn_detector_stay(const struct cn_detector *d)
 {
 	const cn_ns delay = d->conf.link_delay_ns;

@@ -8,7 +8,7 @@
 
 #include "rings/base/time.h"
 
-/** A path that fails has set `overdue_at` within so many heartbeat intervals. */
+/** A path that fails has set `overdue_at` within so many heartbeat intervals without a pause. */
 #define CN_OUTAGE_INTERVALS 3u
 
 struct cn_detector;

@@ -340,7 +340,17 @@ static void play_successor_blip(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_4, NODE_3, 100, detector(u, NODE_3)->conf.link_delay_ns * 3 / 4);
 }
 
-/** That path carries heartbeats but no frames, as with a wrong MTU. Nothing says that it will
+/** Node 3 is paused meanwhile, which delays its finding that heartbeats are missing. */
+static void play_successor_blip_and_pause(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	play_successor_blip(u);
+	AWAIT(u, u->sim->node[NODE_3]->core->totem->ring->aru_count > o->fail_recv);
+	cn_untidy_freeze(u, NODE_3, CN_OUTAGE_INTERVALS * o->interval);
+}
+
+/** That path carries heartbeats but no frames, as behind a packet filter. Nothing says that it will
  * return, and the outage before is long over, so node 3 must not stall the ring for it. */
 static void play_successor_without_frames(struct cn_untidy *u)
 {
@@ -498,6 +508,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(early_and_late_successor, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 	CN_PLAY(successor_blip, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 	CN_PLAY(successor_without_frames, 4, CN_UNTIDY_MAJORITY, soon_missing_without_knet),
+	CN_PLAY(successor_blip_and_pause, 4, CN_UNTIDY_MAJORITY, patient_and_soon_missing),
 };
 
 const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

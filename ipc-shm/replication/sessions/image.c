@@ -13,6 +13,9 @@
 #define IMAGE_FIRST    1u
 #define IMAGE_UPGRADED 2u
 
+/** No log gets so far. Near the end of the range, the index of a later entry would wrap to 0. */
+#define INDEX_MAX (UINT64_MAX / 2)
+
 /**
  * The timers, the void ranges, each session with its replies, and a checksum follow. IMAGE_UPGRADED
  * has the upgrades and their length before the sessions, and an identity behind each state.
@@ -135,7 +138,7 @@ bool cn_sessions_load(struct cn_sessions *all, const void *image, size_t len)
 	cn_rd_copy(&r, &header, sizeof header);
 	all->state = header.state;
 	ok = (header.version == IMAGE_FIRST || header.version == IMAGE_UPGRADED) &&
-	     header.state.index != 0 &&
+	     header.state.index != 0 && header.state.index <= INDEX_MAX &&
 	     load_array(&r, header.timers_len, sizeof(struct cn_service_timer), &all->timers) &&
 	     load_array(&r, header.voids_len, sizeof(struct cn_index_range), &all->voids) &&
 	     (header.version == IMAGE_FIRST || load_upgrades(all, &r));

@@ -12,4 +12,6 @@ program=$1 corpus=$2 runs=$3
 # libFuzzer adds new inputs to the first directory and only reads the others.
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-"$program" -seed=1 -runs="$runs" -reload=0 -artifact_prefix="$program-" "$scratch" "$corpus"
+# Its own status for a crash is 77, which meson takes for a skipped test.
+"$program" -seed=1 -runs="$runs" -reload=0 -error_exitcode=1 -artifact_prefix="$program-" \
+	"$scratch" "$corpus"

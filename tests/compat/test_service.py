@@ -205,7 +205,7 @@ def filled_disks(args):
         group.program = args.old.compile(
             release.test_program(release.ROOT, "chain_service"),
             ["libcoronet-node", "libcoronet", "libcorosync_common"], f"-I{release.ROOT}",
-            f"{release.ROOT}/apps/examples/console.c")
+            "-DWITH_OLD_HEADERS", f"{release.ROOT}/apps/examples/console.c")
         for node in group.nodes:
             group.cluster.nodes[node].kind = args.old.kind()
         group.start()

@@ -112,10 +112,10 @@ static void play(void)
 /** Maps the pages that play() uses, since a page fault would count as the contender's time. */
 static void touch(void)
 {
-	static volatile cn_ns sum; /* keeps the reads */
+	const volatile cn_ns *due = own->due; /* keeps the reads */
 
 	for (uint64_t i = 0; i < own->n; i++) {
-		sum += own->due[i];
+		(void)due[i];
 	}
 	memset(other->arrived_at, 0, other->n * sizeof *other->arrived_at);
 }

@@ -72,8 +72,9 @@ static int conclude(const struct change *change)
 
 static int resize(const struct cn_replica_args *args, enum cn_durable_change kind)
 {
-	struct change change = {
-		.inquiry = {.args = args, .request = {kind, args->id}, .take_reply = take_reply}};
+	struct change change = {.inquiry = {.args = args,
+					.request = {.change = kind, .id = args->id},
+					.take_reply = take_reply}};
 
 	return cn_replica_cmd_inquire(&change.inquiry) ? conclude(&change) : CN_CMD_FAILED;
 }

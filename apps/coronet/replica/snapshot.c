@@ -75,9 +75,9 @@ static const char *cause_of(uint32_t outcome)
 
 int cn_replica_cmd_snapshot(const struct cn_replica_args *args)
 {
-	struct snapshots all = {
-		.inquiry = {
-			.args = args, .request = {CN_DURABLE_SNAPSHOT}, .take_reply = take_reply}};
+	struct snapshots all = {.inquiry = {.args = args,
+					.request = {.change = CN_DURABLE_SNAPSHOT},
+					.take_reply = take_reply}};
 
 	if (!cn_replica_cmd_inquire(&all.inquiry)) {
 		return CN_CMD_FAILED;

@@ -19,8 +19,9 @@ static bool take_reply(struct cn_replica_inquiry *inquiry, const void *data, siz
 
 int cn_replica_cmd_trust(const struct cn_replica_args *args)
 {
-	struct cn_replica_inquiry inquiry = {
-		.args = args, .request = {CN_DURABLE_TRUST, args->id}, .take_reply = take_reply};
+	struct cn_replica_inquiry inquiry = {.args = args,
+		.request = {.change = CN_DURABLE_TRUST, .id = args->id},
+		.take_reply = take_reply};
 
 	if (!cn_replica_cmd_inquire(&inquiry)) {
 		return CN_CMD_FAILED;

@@ -69,9 +69,10 @@ static int conclude(const struct cn_replica_args *args, const struct cn_upgrade_
 
 int cn_replica_cmd_upgrade(const struct cn_replica_args *args)
 {
-	struct upgrade upgrade = {.inquiry = {.args = args,
-					  .request = {CN_DURABLE_UPGRADE, args->version},
-					  .take_reply = take_reply}};
+	struct upgrade upgrade = {
+		.inquiry = {.args = args,
+			.request = {.change = CN_DURABLE_UPGRADE, .id = args->version},
+			.take_reply = take_reply}};
 
 	return cn_replica_cmd_inquire(&upgrade.inquiry) ? conclude(args, &upgrade.reply)
 							: CN_CMD_FAILED;

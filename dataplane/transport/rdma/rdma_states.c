@@ -130,7 +130,8 @@ static bool apply(const struct cn_rdma_states_row *row, uint32_t *state)
 bool cn_rdma_states_manage(struct cn_rdma_link *l, enum cn_rdma_event event)
 {
 	const struct cn_rdma_states_row *row = cn_rdma_states_row(event);
-	uint32_t state = row->variable == CN_RDMA_STAGE ? l->stage : l->attempts.need;
+	uint32_t state =
+		row->variable == CN_RDMA_STAGE ? (uint32_t)l->stage : (uint32_t)l->attempts.need;
 	bool handled = apply(row, &state);
 
 	if (row->variable == CN_RDMA_STAGE) {
@@ -145,7 +146,8 @@ bool cn_rdma_states_manage(struct cn_rdma_link *l, enum cn_rdma_event event)
 bool cn_rdma_states_poll(struct cn_rdma_link *l, enum cn_rdma_event event)
 {
 	const struct cn_rdma_states_row *row = cn_rdma_states_row(event);
-	uint32_t state = row->variable == CN_RDMA_LIFE ? l->life : l->bulk.state;
+	uint32_t state =
+		row->variable == CN_RDMA_LIFE ? (uint32_t)l->life : (uint32_t)l->bulk.state;
 	bool handled = apply(row, &state);
 
 	if (row->variable == CN_RDMA_LIFE) {

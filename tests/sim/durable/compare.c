@@ -77,7 +77,8 @@ static bool advance(void)
 	if (check.c.phase >= CN_COMPARISON_TELLING && odd_is_majority()) {
 		for (const struct cn_compared *r = check.c.replicas;
 			r < check.c.replicas + check.c.n; r++) {
-			run.slots[r->id - 1].was_faulty |= r->difference == CN_DIFFERENCE_ODD;
+			run.slots[r->id - 1].was_faulty |=
+				check.odd->was_faulty && r->difference == CN_DIFFERENCE_ODD;
 		}
 	}
 	if (goes_on) {

@@ -96,7 +96,7 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 
 /** Leaves the ring. While this node is to stay, the retransmit timer passes the token on instead,
  * so that the stalled ring does not spin. The stay takes those rotations as well as its time, so
- * that a pause or an outage, in which no token moves, does not use it up. */
+ * that a pause or an outage, in which no token moves, leaves the node those that remain. */
 static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 {
 	const bool has_rotated = t->ring->aru_count - t->conf.fail_recv > STAY_ROTATIONS ||

@@ -216,8 +216,8 @@ void cn_totem_order_down(struct cn_totem *t, enum cn_down why);
  */
 void cn_totem_slow(struct cn_totem *t, uint32_t part);
 
-/** A node that receives no frames stays for this time [ns] after conf.fail_recv rotations. A
- * pause or an outage does not use it up. It is 0 at first. @role owner of t */
+/** A node that receives no frames stays for this time [ns] after conf.fail_recv rotations, and
+ * for some more rotations, which no pause uses up. It is 0 at first. @role owner of t */
 void cn_totem_stay(struct cn_totem *t, cn_ns time);
 
 /** The members hear of an idle token, held or parked, at least so often [ns], whatever conf.hold_ns

@@ -176,8 +176,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"value is. A node that the quorum needs first waits twice the patience. If "
 			"all members have Corosync's patience, any other first waits for three "
 			"heartbeat intervals, or for the link delay in a recovery or if it misses "
-			"a "
-			"member's heartbeats too."},
+			"a member's heartbeats too."},
 	{"totem.seqno_unchanged_const", U32, RUNTIME, .unit = "rotations", .deflt = "30",
 		CONF(totem.seqno_unchanged_rotations), FLAGS(ZERO),
 		.help = "After so many rotations without traffic the token is held."},

@@ -195,6 +195,14 @@ static inline bool cn_detector_has_decided(const struct cn_detector *d, uint32_t
 	return cn_heartbeat_is_decided(&d->node[idx].head);
 }
 
+/** @return when the node was last heard in every way that the ring needs. @role owner */
+static inline cn_ns cn_detector_heard_at(
+	const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return d->conf.multicast ? cn_ns_min(node->unicast_at, node->multicast_at)
+				 : node->unicast_at;
+}
+
 /** @return true if the node has said that its last ring has quorum. @role owner */
 static inline bool cn_detector_has_quorum(const struct cn_detector_node *node)
 {

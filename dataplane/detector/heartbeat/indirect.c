@@ -21,8 +21,7 @@ static uint32_t predecessor(const struct cn_detector *d)
 
 static bool is_heard(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
-	const struct cn_detector_node *node = &d->node[idx];
-	cn_ns heard_at = cn_ns_min(node->unicast_at, d->conf.multicast ? node->multicast_at : now);
+	cn_ns heard_at = cn_detector_heard_at(d, &d->node[idx]);
 
 	return heard_at != 0 && now < heard_at + d->silence_ns;
 }

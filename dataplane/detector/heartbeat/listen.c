@@ -335,9 +335,7 @@ void cn_detector_on_pong(struct cn_detector *d)
 
 static bool is_overdue(const struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
 {
-	cn_ns heard_at = cn_ns_min(node->unicast_at, d->conf.multicast ? node->multicast_at : now);
-
-	return now > heard_at + d->conf.interval_ns * 3 / 2;
+	return now > cn_detector_heard_at(d, node) + d->conf.interval_ns * 3 / 2;
 }
 
 void cn_listen_periodic(struct cn_detector *d, cn_ns now)

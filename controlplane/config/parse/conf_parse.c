@@ -451,6 +451,7 @@ int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const ch
 	err = statements(&p, &s);
 	free_text(utf8, len);
 	explicit_bzero(s.value, sizeof s.value);
+	explicit_bzero(s.raw, sizeof s.raw);
 	explicit_bzero(s.visible, sizeof s.visible);
 	cn_secret_scrub();
 	if (err == 0) {
@@ -468,6 +469,22 @@ static bool is_handed_over(int fd, const struct stat *st, const char *path)
 	       fcntl(fd, F_SETFL, 0) == 0;
 }
 
+/* Moves a text into a larger buffer. realloc() would leave a copy of totem.key in the old one. */
+static int move_text(char **text, size_t len, size_t cap)
+{
+	char *larger = malloc(cap);
+
+	if (larger == NULL) {
+		return -ENOMEM;
+	}
+	if (*text != NULL) {
+		memcpy(larger, *text, len);
+	}
+	free_text(*text, len);
+	*text = larger;
+	return 0;
+}
+
 /* Reads a whole file. *ret is malloc'ed. -ESPIPE: it is neither a file nor a directory. -EFBIG: it
  * has more than max bytes. */
 static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
@@ -475,7 +492,7 @@ static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 	struct stat st;
 	char *buf = NULL;
 	size_t len = 0;
-	size_t cap = 4096;
+	size_t cap = 0;
 	int err = 0;
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
@@ -494,14 +511,14 @@ static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 		err = -EFBIG;
 		goto out;
 	}
-	cap += (size_t)st.st_size; /* growing would leave copies of the text behind */
 	for (;;) {
-		char *p = realloc(buf, cap);
-		if (p == NULL) {
-			err = -ENOMEM;
-			goto out;
+		if (len == cap) {
+			cap = 2 * cap + (size_t)st.st_size + 4096;
+			err = move_text(&buf, len, cap);
+			if (err != 0) {
+				goto out;
+			}
 		}
-		buf = p;
 		ssize_t n = read(fd, buf + len, cap - len);
 		if (n < 0 && errno == EINTR) {
 			continue;
@@ -515,7 +532,6 @@ static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 			err = -EFBIG;
 			goto out;
 		}
-		cap = len == cap ? 2 * cap : cap;
 	}
 out:
 	(void)close(fd); /* only read from */

@@ -90,8 +90,8 @@ static void set_name(struct cn_conf_scan *s, size_t len)
 	}
 }
 
-/** Takes the current line as one item, if it has that form. @param raw the line as written */
-static bool whole_line_item(struct cn_conf_scan *s, const char *raw)
+/** Takes the current line as one item, if it has that form. */
+static bool whole_line_item(struct cn_conf_scan *s)
 {
 	size_t name_len = strcspn(s->at, ":}#");
 
@@ -99,7 +99,7 @@ static bool whole_line_item(struct cn_conf_scan *s, const char *raw)
 		strchr(s->at, '{') != NULL || brace_follows(s->text)) {
 		return false;
 	}
-	const char *value = strchr(raw, ':') + 1;
+	const char *value = strchr(s->raw, ':') + 1;
 	set_name(s, name_len);
 	copy_trimmed(s->value, value, strlen(value));
 	s->at += strlen(s->at);
@@ -112,7 +112,6 @@ static bool whole_line_item(struct cn_conf_scan *s, const char *raw)
 /** Loads the next line. @return END if it has to be read statement by statement */
 static enum cn_conf_statement next_line(struct cn_conf_scan *s)
 {
-	char raw[CN_CONF_LINE_MAX + 1];
 	const char *start = s->text;
 	size_t len = strcspn(start, "\n");
 
@@ -127,18 +126,18 @@ static enum cn_conf_statement next_line(struct cn_conf_scan *s)
 	if (len > CN_CONF_LINE_MAX) {
 		return fail(s, "line too long: 510 characters are allowed", "");
 	}
-	memcpy(raw, start, len);
-	raw[len] = '\0';
-	memcpy(s->visible, raw, len + 1);
+	memcpy(s->raw, start, len);
+	s->raw[len] = '\0';
+	memcpy(s->visible, s->raw, len + 1);
 	if (cn_conf_text_make_visible(s->visible)) {
-		size_t before_value = strcspn(raw, ":#");
-		s->has_invisible |= strncmp(raw, s->visible, before_value) != 0;
+		size_t before_value = strcspn(s->raw, ":#");
+		s->has_invisible |= strncmp(s->raw, s->visible, before_value) != 0;
 	}
 	s->at = cn_conf_text_trim(s->visible);
 	if (*s->at == ';') { /* a comment as in INI files */
 		*s->at = '\0';
 	}
-	return whole_line_item(s, raw) ? CN_CONF_SCAN_ITEM : CN_CONF_SCAN_END;
+	return whole_line_item(s) ? CN_CONF_SCAN_ITEM : CN_CONF_SCAN_END;
 }
 
 /** Whether a key or the name of a section begins here. */

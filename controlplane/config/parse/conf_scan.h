@@ -31,6 +31,7 @@ struct cn_conf_scan {
 	const char *text;     /**< the lines after the current one */
 	const char *text_end; /**< the NUL after them */
 	char *at;             /**< the rest of the current line, in `visible` */
+	char raw[CN_CONF_LINE_MAX + 1]; /**< the current line as written */
 	char visible[CN_CONF_LINE_MAX + 1];
 };
 

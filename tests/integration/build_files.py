@@ -27,3 +27,10 @@ def ldd(library):
     """The lines that ldd prints."""
     return subprocess.run(["ldd", library], capture_output=True, text=True,
                           check=False).stdout.splitlines()
+
+
+def sanitizer(folders):
+    """The path of the sanitizer that the client libraries in these folders load; None without."""
+    libraries = [os.path.join(folder, "libcpg.so.4") for folder in folders]
+    return next((line.split()[2] for library in libraries if os.path.exists(library)
+                 for line in ldd(library) if "libasan" in line or "libtsan" in line), None)

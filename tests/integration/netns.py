@@ -125,6 +125,9 @@ class Coronet(Kind):
         engines = build_files.engines(build)
         if not libdirs or not engines:
             raise NetnsError(f"{build}: no client libraries or no engines are built there")
+        if build_files.sanitizer(libdirs):
+            # A sanitizer intercepts dlopen(), which then ignores a library's run path.
+            libdirs = [*libdirs, f"{build}/controlplane/embedded", f"{build}/dataplane/transport"]
         return cls(os.path.join(build, "apps", "coronetd", "coronetd"), ":".join(libdirs),
                    engines, args)
 
@@ -151,20 +154,15 @@ class Coronet(Kind):
 
     def load_env(self):
         # A library that is built with a sanitizer wants the sanitizer's to be there first.
-        for folder in self.libdir.split(":"):
-            library = os.path.join(folder, "libcpg.so.4")
-            if os.path.exists(library):
-                for line in build_files.ldd(library):
-                    if "libasan" in line or "libtsan" in line:
-                        # An interpreter's own leaks are not the question.
-                        return {"LD_PRELOAD": line.split()[2], "ASAN_OPTIONS": "detect_leaks=0"}
-        return {}
+        sanitizer = build_files.sanitizer(self.libdir.split(":"))
+        # An interpreter's own leaks are not the question.
+        return {"LD_PRELOAD": sanitizer, "ASAN_OPTIONS": "detect_leaks=0"} if sanitizer else {}
 
 
 class CoronetDpdk(Coronet):
     """A coronetd whose port is the node's interface itself, by a packet socket of DPDK's. port and
     dpdk: more directives of those sections, {key: value}; second: those of the port of link 1,
-    where links is 2."""
+    where links is 2. leaking: functions and libraries in which LeakSanitizer ignores a leak."""
 
     name = "coronet-dpdk"
     bypass = True
@@ -173,6 +171,15 @@ class CoronetDpdk(Coronet):
     def __init__(self, *args, **kw):
         super().__init__(*args, **kw)
         self.port, self.dpdk, self.second = {}, {}, {}
+        self.leaking = ()
+
+    def env(self, node):
+        if not self.leaking:
+            return super().env(node)
+        path = os.path.join(node.dir, "leaks")
+        with open(path, "w", encoding="ascii") as f:
+            f.writelines(f"leak:{name}\n" for name in self.leaking)
+        return {**super().env(node), "LSAN_OPTIONS": f"suppressions={path}"}
 
     def conf(self, node, text):
         form = next((f for f in ("udp", "knet") if f"\ttransport: {f}\n" in text), "udpu")

@@ -72,8 +72,6 @@ while cfg.corosync_cfg_kill_node(handle, 1, b"test") == 6:
 def bench(args):
     """Two embedded nodes and a daemon's libcpg client send at once, and agree on every byte."""
     kind = kind_of(args, False)
-    # A sanitizer intercepts dlopen(), which then ignores the program's run path.
-    kind.libdir += ":" + program(args, "controlplane", "embedded")
     with netns.Cluster({n: kind for n in (1, 2, 3)}) as cluster:
         cluster.start(3)
         argv = [program(args, "apps", "bench", "coronet-bench"), "integrity", "--members", "3",

@@ -58,9 +58,11 @@ class Lab:
     def start_sshd(self, node, key):
         conf, pid_file = Path(node.dir, "sshd.conf"), Path(node.dir, "sshd.pid")
         Path(node.run_dir, "sshd").mkdir(0o755)
+        # A login needs the libraries' path only under a sanitizer, whose dlopen() has no run path.
+        path = f" LD_LIBRARY_PATH={node.kind.libdir}" if node.kind.load_env() else ""
         conf.write_text(f"HostKey {key}\nAuthorizedKeysFile {key}.pub\nStrictModes no\n"
                         f"PidFile {pid_file}\nPasswordAuthentication no\n"
-                        f"SetEnv HOME={node.dir} CORONET_RUNTIME_DIR={node.run_dir}\n")
+                        f"SetEnv HOME={node.dir} CORONET_RUNTIME_DIR={node.run_dir}{path}\n")
         self.cluster.popen(node.id, [SSHD, "-D", "-f", str(conf), "-E", f"{node.dir}/sshd.log"])
         wait_until("sshd listens", pid_file.exists)
 

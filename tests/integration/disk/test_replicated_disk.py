@@ -145,7 +145,8 @@ def foreign_volume(disk, _args):
 def start_and_stop(disk, _args):
     run(*qemu_io(disk, 1, "write -P 5 0 4k"))
     disk.kill(2, 3)
-    refused = disk.cluster.run(2, disk.command(2, SIZE * 2), check=False)
+    refused = disk.cluster.run(2, disk.command(2, SIZE * 2), check=False,
+                               env=disk.cluster.nodes[2].kind.load_env())
     expect(refused.returncode != 0 and "the volume has another size" in refused.stderr,
            f"another size: {refused.stderr}")
     with subprocess.Popen(qemu_io(disk, 1, "write 0 4k"), stdout=subprocess.PIPE) as waiting:

@@ -324,7 +324,9 @@ def refused(args):
              (bond(1), card(0), False),
              ("net_bonding0,mode=1,slave=net_null0,colour=red", "colour", False))
     for device, text, is_foreseen in cases:
-        with vsrun.Run(args.build, 1, TOTEM, kind=kind_of(args.build, device=device)) as run:
+        kind = kind_of(args.build, device=device)
+        kind.leaking = ("rte_kvargs_parse",)  # a driver keeps the arguments that it refuses
+        with vsrun.Run(args.build, 1, TOTEM, kind=kind) as run:
             node = run.cluster.nodes[1]
             run.cluster.start()
             if node.daemon.wait(60) <= 0:

@@ -308,10 +308,15 @@ static void cn_conf_parse_file__pipe_of_this_process__read_to_its_end(void **sta
 	(void)state;
 	assert_int_equal(pipe(ends), 0);
 	assert_int_equal(write(ends[1], text, sizeof text - 1), sizeof text - 1);
+	for (int i = 0; i < 200; i++) { /* the reader's buffer grows twice */
+		assert_int_equal(dprintf(ends[1], "#%98s\n", ""), 100);
+	}
+	assert_true(dprintf(ends[1], "quorum {\nexpected_votes: 3\n}\n") > 0);
 	assert_int_equal(close(ends[1]), 0);
 	(void)snprintf(path, sizeof path, "/dev/fd/%d", ends[0]);
 	assert_int_equal(cn_conf_parse_file(&t, &d, path), 0);
 	assert_string_equal(cn_conf_tree_get(&t, "totem.version")->value, "2");
+	assert_string_equal(cn_conf_tree_get(&t, "quorum.expected_votes")->value, "3");
 	assert_int_equal(close(ends[0]), 0);
 	cn_conf_tree_fini(&t);
 	cn_conf_diag_fini(&d);

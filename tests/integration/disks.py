@@ -32,8 +32,7 @@ class Preloaded(netns.Coronet):
         return text.replace("to_logfile: no", f"to_logfile: yes\n\tlogfile: {node.state_dir}/log")
 
     def argv(self, node):
-        preload = f"{self.load_env().get('LD_PRELOAD', '')} {self.shim}".strip()
-        return ["env", f"LD_PRELOAD={preload}", f"CORONET_TEST_DISK={node.state_dir}",
+        return ["env", self.preload(self.shim), f"CORONET_TEST_DISK={node.state_dir}",
                 *super().argv(node)]
 
 

@@ -158,6 +158,10 @@ class Coronet(Kind):
         # An interpreter's own leaks are not the question.
         return {"LD_PRELOAD": sanitizer, "ASAN_OPTIONS": "detect_leaks=0"} if sanitizer else {}
 
+    def preload(self, library):
+        """The argument of env that preloads the library, after the sanitizer if there is one."""
+        return "LD_PRELOAD=" + f"{self.load_env().get('LD_PRELOAD', '')} {library}".strip()
+
 
 class CoronetDpdk(Coronet):
     """A coronetd whose port is the node's interface itself, by a packet socket of DPDK's. port and
@@ -171,14 +175,13 @@ class CoronetDpdk(Coronet):
     def __init__(self, *args, **kw):
         super().__init__(*args, **kw)
         self.port, self.dpdk, self.second = {}, {}, {}
-        self.leaking = ()
+        self.leaking = ["rte_kvargs_parse"]  # DPDK's bond does not always free its arguments
 
     def env(self, node):
-        if not self.leaking:
-            return super().env(node)
         path = os.path.join(node.dir, "leaks")
-        with open(path, "w", encoding="ascii") as f:
-            f.writelines(f"leak:{name}\n" for name in self.leaking)
+        if not os.path.exists(path):
+            with open(path, "w", encoding="ascii") as f:
+                f.writelines(f"leak:{name}\n" for name in self.leaking)
         return {**super().env(node), "LSAN_OPTIONS": f"suppressions={path}"}
 
     def conf(self, node, text):

@@ -50,8 +50,7 @@ class WithFaults(netns.CoronetDpdk):
     library = ""
 
     def argv(self, node):
-        preload = " ".join(filter(None, [self.load_env().get("LD_PRELOAD"), self.library]))
-        return ["env", f"LD_PRELOAD={preload}", f"CORONET_TEST_CARD_FAULTS={node.dir}",
+        return ["env", self.preload(self.library), f"CORONET_TEST_CARD_FAULTS={node.dir}",
                 *super().argv(node)]
 
 
@@ -324,9 +323,7 @@ def refused(args):
              (bond(1), card(0), False),
              ("net_bonding0,mode=1,slave=net_null0,colour=red", "colour", False))
     for device, text, is_foreseen in cases:
-        kind = kind_of(args.build, device=device)
-        kind.leaking = ("rte_kvargs_parse",)  # a driver keeps the arguments that it refuses
-        with vsrun.Run(args.build, 1, TOTEM, kind=kind) as run:
+        with vsrun.Run(args.build, 1, TOTEM, kind=kind_of(args.build, device=device)) as run:
             node = run.cluster.nodes[1]
             run.cluster.start()
             if node.daemon.wait(60) <= 0:

@@ -27,8 +27,7 @@ class OnCard(netns.CoronetDpdk):
 
     def argv(self, node):
         os.makedirs(card_dir(node), exist_ok=True)
-        preload = " ".join(filter(None, [self.load_env().get("LD_PRELOAD"), self.library]))
-        return ["env", f"LD_PRELOAD={preload}", f"CORONET_TEST_CARD={self.card}",
+        return ["env", self.preload(self.library), f"CORONET_TEST_CARD={self.card}",
                 f"CORONET_TEST_CARD_DIR={card_dir(node)}", *super().argv(node)]
 
 

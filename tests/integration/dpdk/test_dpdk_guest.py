@@ -142,8 +142,8 @@ def own_bond(args):
         eal = [*PLAIN, *LEND, made]
         faults = h.cluster.nodes[1].dir
         pathlib.Path(faults, "stuck.net_af_packet0").touch()
-        text = h.output(["env", f"LD_PRELOAD={h.program('libcard_faults.so')}",
-                         f"CORONET_TEST_CARD_FAULTS={faults}",
+        preload = h.cluster.nodes[1].kind.preload(h.program("libcard_faults.so"))
+        text = h.output(["env", preload, f"CORONET_TEST_CARD_FAULTS={faults}",
                          *h.argv(1, "bond", "reset=net_af_packet0", "stuck", "--", *EAL, *OWN_PORTS,
                                  *eal)])
         expect(text, "requests a reset", "closed: heap")

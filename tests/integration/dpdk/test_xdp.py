@@ -176,7 +176,8 @@ def compiled(source):
 def own_program(args):
     kind = xdp(args, own_address=True)
     kind.device = f"net_af_xdp0,iface=eth0,xdp_prog={compiled(TAKES_ALL)}"
-    kind.leaking = ("libxdp.so", "libbpf.so")  # DPDK's driver never closes a program that it loads
+    # DPDK's driver frees neither its UMEM nor the program when its port is closed.
+    kind.leaking += ["xsk_umem__create", "libbpf.so"]
     with pair(args, kind) as run:
         expect(exchange(run)["dpdk.0.rx_slow_path"] == 0, "there is a slow path")
         run.stop()

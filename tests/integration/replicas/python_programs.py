@@ -25,8 +25,8 @@ def run(g, name, *arguments):
     done = subprocess.run(
         ["timeout", "--signal=ABRT", str(PATIENCE), PYTHON, "-B", "-Xfaulthandler", __file__, name,
          g.addresses(), g.key, *map(str, arguments)],
-        env={**os.environ, "LD_LIBRARY_PATH": libraries}, capture_output=True, text=True,
-        check=False)
+        env={**os.environ, **g.cluster.nodes[1].kind.load_env(), "LD_LIBRARY_PATH": libraries},
+        capture_output=True, text=True, check=False)
     expect(done.returncode == 0 and not done.stderr,
            f"status {done.returncode}: {done.stdout[-1000:]}{done.stderr[-4000:]}")
     return done.stdout.strip()

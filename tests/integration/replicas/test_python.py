@@ -17,6 +17,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 
 import harness  # noqa: F401
@@ -350,12 +351,16 @@ def run(part, books):
 
 def main():
     args = vsrun.arguments(__doc__)
+    kind = netns.Coronet.of_build(args.build)
+    if kind.load_env() and os.environ.pop("LD_PRELOAD", None) is None:
+        # A sanitizer must be loaded before the interpreter, and not into the programs it starts.
+        os.execve(sys.executable, sys.orig_argv, {**os.environ, **kind.load_env()})
     # By their sonames, the package then gets the build's libraries.
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")
     parts = (trading, failover, threads, interruptions, resuming, unread_at_crash, slow_reader,
              errors, async_failover, async_cancellation, expiry, snapshot, leftovers)
-    with netns.Cluster(dict.fromkeys(NODES, netns.Coronet.of_build(args.build))) as cluster:
+    with netns.Cluster(dict.fromkeys(NODES, kind)) as cluster:
         books = Books(args.build, cluster)
         run_parts([("declarations", python_declarations.check),
                    *((part.__name__, functools.partial(run, part, books)) for part in parts)],

@@ -146,7 +146,8 @@ def unseen_by_programs(args: argparse.Namespace) -> None:
         g.cluster.wait_ring(g.nodes)
         with events.open("wb") as out:
             tracker = g.cluster.popen(1, ["stdbuf", "-oL", *cmapctl(g, "-T", "shared.")],
-                                      stdin=subprocess.PIPE, stdout=out)
+                                      g.cluster.nodes[1].kind.load_env(), stdin=subprocess.PIPE,
+                                      stdout=out)
         try:
             vsrun.wait_for(lambda: tracked("shared.first"), 60, "the tracker sees nothing")
             begin(g)

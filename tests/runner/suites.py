@@ -28,7 +28,8 @@ NOT_DEFERRED = re.compile(f"^(?!({'|'.join(DEFERRED)})$)")
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
-              "test_dpdk_prefix.py", "test_disk_manual.py", "test_quickstart_root.py")
+              "test_dpdk_prefix.py", "test_disk_manual.py", "test_quickstart_root.py",
+              "test_tutorial.py")
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
@@ -47,6 +48,7 @@ ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p'
 # Unit tests with a case that needs more of Linux than the emulator passes on.
 NOT_UNDER_QEMU = {
     "crypto_secret": "ignores MADV_WIPEONFORK",
+    "dpdk_xdp_filter": "has no bpf()",
     "engine_assert": "reports an abort on standard error, which the test has blocked",
     "host_realtime": "ignores the madvise() that drops pages",
     "ipc_dispatch": "has no robust futexes",
@@ -207,7 +209,8 @@ def run_arm64_syntax(session):
 
 
 def run_arm64(session):
-    """A cross build with every optional part. Emulation is slow, so the forms stay short."""
+    """A cross build with every optional part. Emulation is slow, so the forms stay short.
+    qemu-user cannot map hugepages, so rings_arena fails on a host that has free ones."""
     cache = os.path.join(session.out, "arm64-root")
     build = Build("arm64", "aarch64-linux-gnu-gcc",
                   ("-Doptimization=1", "-Ddebug=false", "-Dwerror=true", "-Ddassert=on",

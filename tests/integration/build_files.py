@@ -32,5 +32,6 @@ def ldd(library):
 def sanitizer(folders):
     """The path of the sanitizer that the client libraries in these folders load; None without."""
     libraries = [os.path.join(folder, "libcpg.so.4") for folder in folders]
-    return next((line.split()[2] for library in libraries if os.path.exists(library)
-                 for line in ldd(library) if "libasan" in line or "libtsan" in line), None)
+    lines = (line for library in libraries if os.path.exists(library) for line in ldd(library))
+    found = re.search(r"/\S*/lib[at]san\.so\S*", "\n".join(lines))
+    return found and found[0]

@@ -23,9 +23,11 @@ def conf(args, verb, data=None, path=None):
         path = os.path.join(isolate.directory(), "corosync.conf")
         with open(path, "wb") as f:
             f.write(data if isinstance(data, bytes) else data.encode())
+    # With strict checks, AddressSanitizer measures the rest of a long file at each word.
+    lenient = os.environ.get("ASAN_OPTIONS", "") + ":strict_string_checks=0"
     done = subprocess.run([os.path.join(args.build, "apps/coronet/coronet"), "conf", verb, "-n",
                            "1", path], capture_output=True, text=True, errors="replace",
-                          timeout=60, check=False)
+                          env={**os.environ, "ASAN_OPTIONS": lenient}, timeout=60, check=False)
     return done.returncode, done.stdout, done.stderr
 
 

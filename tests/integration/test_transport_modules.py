@@ -53,6 +53,9 @@ class Moved(Host):
         os.symlink(f"{args.build}/ipc-shm", f"{self.dir}/ipc-shm")
         self.argv[0] = shutil.copy(self.argv[0], f"{self.dir}/apps/bin")
         self.coronet = shutil.copy(self.coronet, f"{self.dir}/apps/bin")
+        # The library path of a sanitizer's build would lead to the build's modules.
+        self.env["LD_LIBRARY_PATH"] = self.env["LD_LIBRARY_PATH"].replace(
+            f"{args.build}/dataplane/transport", self.modules)
 
     def configure(self, transport, fallback="none"):
         with open(self.conf, "w", encoding="utf-8") as f:

@@ -114,8 +114,9 @@ def check_followers(g, dump):
     dump.says('"version": 2').kill()
     versions = [json.loads(line)["version"] for line in dump.out.read_text().split("\n")[:-1]]
     expect(versions[0] == 1 and versions == sorted(versions), f"dump has {versions}")
+    env = {**g.cluster.nodes[FIRST_HOST].kind.load_env(), "PYTHONPATH": f"{harness.ROOT}/python"}
     said = g.cluster.run(FIRST_HOST, ["/usr/bin/python3", "-B", "-c", FOLLOWER, g.addresses(),
-                                      g.read_key], env={"PYTHONPATH": f"{harness.ROOT}/python"})
+                                      g.read_key], env=env)
     expect(said.stdout.startswith("1\n") and said.stdout.endswith("1\n2\n"), said.stdout)
 
 

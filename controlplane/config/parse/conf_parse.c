@@ -419,12 +419,13 @@ static int statements(struct parser *p, struct cn_conf_scan *s)
 	return err;
 }
 
-/* Frees the text of a file, which may hold totem.key. */
+/* Frees the text of a file, which may hold totem.key, and wipes what its readers have left. */
 static void free_text(char *text, size_t len)
 {
 	if (text != NULL) {
 		explicit_bzero(text, len);
 		free(text);
+		cn_secret_scrub();
 	}
 }
 
@@ -449,13 +450,11 @@ int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const ch
 	}
 	cn_conf_scan_init(&s, utf8, len);
 	err = statements(&p, &s);
+	const bool has_invisible = s.has_invisible;
+	explicit_bzero(&s, sizeof s);
 	free_text(utf8, len);
-	explicit_bzero(s.value, sizeof s.value);
-	explicit_bzero(s.raw, sizeof s.raw);
-	explicit_bzero(s.visible, sizeof s.visible);
-	cn_secret_scrub();
 	if (err == 0) {
-		err = cn_conf_normalise_items(t, first, s.has_invisible);
+		err = cn_conf_normalise_items(t, first, has_invisible);
 	}
 	return err == 0 && d->n_errors != errors_before ? -EINVAL : err;
 }

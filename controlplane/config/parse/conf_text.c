@@ -129,6 +129,7 @@ int cn_conf_text_decode(const char *bytes, size_t len, char **ret, size_t *ret_l
 		return -ENOMEM;
 	}
 	if (encoding != NULL && to_utf8(encoding, bytes, text, &len) != 0) {
+		explicit_bzero(text, len); /* the converted part may hold totem.key */
 		free(text);
 		return -EILSEQ;
 	}

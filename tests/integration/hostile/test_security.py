@@ -450,6 +450,21 @@ def secrecy(args):
         return f"{len(found)} places, {sum(map(len, found.values())) >> 20} MiB"
 
 
+def secrecy_of_refused_files(args):
+    """The daemon outlives a reload that it refuses, and must not keep the key of that file."""
+    with vsrun.Run(args.build, nodes=1, quick=False, transport=KNET, totem=RECORDABLE) as run:
+        node, key = run.cluster.nodes[1], os.urandom(100).hex()
+        run.up()
+        for data, error in ((f"totem {{\nkey = {key}\n}}\n".encode(), "after a key"),
+                            (f"totem {{\nkey: {key}\n}}\n".encode("utf-16")[:-1], "nor valid UTF")):
+            with open(node.conf, "wb") as f:
+                f.write(data)
+            reload_all(run)
+            wait_logged(run, run.nodes, error, 1)
+            expect(not holds(memory_of(node.daemon.pid)[0], key.encode()),
+                   f"a core dump has the key after {error!r}")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     parts = [("packets without the key", lambda a: without_the_key(a, GCM)),
@@ -457,6 +472,7 @@ def main():
              ("key change", lambda a: key_change(a, extra=GCM)),
              ("key change beside Corosync", lambda a: key_change(a, corosync=(2,))),
              ("wrong key", wrong_key), ("secrecy", secrecy),
+             ("secrecy of refused files", secrecy_of_refused_files),
              ("AES-GCM node by node", gcm_node_by_node),
              ("AES-GCM beside Corosync", gcm_beside_corosync)]
     if args.full:

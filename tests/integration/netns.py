@@ -126,7 +126,7 @@ class Coronet(Kind):
         if not libdirs or not engines:
             raise NetnsError(f"{build}: no client libraries or no engines are built there")
         if build_files.sanitizer(libdirs):
-            # A sanitizer intercepts dlopen(), which then ignores a library's run path.
+            # A sanitizer intercepts dlopen(), which then ignores its caller's run path.
             libdirs = [*libdirs, f"{build}/controlplane/embedded", f"{build}/dataplane/transport"]
         return cls(os.path.join(build, "apps", "coronetd", "coronetd"), ":".join(libdirs),
                    engines, args)

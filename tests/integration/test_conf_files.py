@@ -24,10 +24,11 @@ def conf(args, verb, data=None, path=None):
         with open(path, "wb") as f:
             f.write(data if isinstance(data, bytes) else data.encode())
     # With strict checks, AddressSanitizer measures the rest of a long file at each word.
-    lenient = os.environ.get("ASAN_OPTIONS", "") + ":strict_string_checks=0"
+    lenient = ":strict_string_checks=0" if len(data or "") > 100000 else ""
+    env = {**os.environ, "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + lenient}
     done = subprocess.run([os.path.join(args.build, "apps/coronet/coronet"), "conf", verb, "-n",
                            "1", path], capture_output=True, text=True, errors="replace",
-                          env={**os.environ, "ASAN_OPTIONS": lenient}, timeout=60, check=False)
+                          env=env, timeout=60, check=False)
     return done.returncode, done.stdout, done.stderr
 
 

@@ -58,7 +58,7 @@ class Lab:
     def start_sshd(self, node, key):
         conf, pid_file = Path(node.dir, "sshd.conf"), Path(node.dir, "sshd.pid")
         Path(node.run_dir, "sshd").mkdir(0o755)
-        # A login needs the libraries' path only under a sanitizer, whose dlopen() has no run path.
+        # Only under a sanitizer does dlopen() ignore the benchmark's run path.
         path = f" LD_LIBRARY_PATH={node.kind.libdir}" if node.kind.load_env() else ""
         conf.write_text(f"HostKey {key}\nAuthorizedKeysFile {key}.pub\nStrictModes no\n"
                         f"PidFile {pid_file}\nPasswordAuthentication no\n"

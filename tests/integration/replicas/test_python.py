@@ -13,6 +13,7 @@ import ctypes
 import functools
 import gc
 import itertools
+import json
 import os
 import shutil
 import signal
@@ -349,12 +350,21 @@ def run(part, books):
     return asyncio.run(part(books)) if asyncio.iscoroutinefunction(part) else part(books)
 
 
+def preload_sanitizer(env):
+    """Starts the interpreter again with these variables. The programs that it starts get the former
+    ones, so their leaks are still found."""
+    if former := os.environ.get("CORONET_TEST_ENVIRONMENT"):
+        os.environ.clear()
+        os.environ.update(json.loads(former))
+    elif env:
+        former = {"CORONET_TEST_ENVIRONMENT": json.dumps(dict(os.environ))}
+        os.execve(sys.executable, sys.orig_argv, {**os.environ, **env, **former})
+
+
 def main():
     args = vsrun.arguments(__doc__)
     kind = netns.Coronet.of_build(args.build)
-    if kind.load_env() and os.environ.pop("LD_PRELOAD", None) is None:
-        # A sanitizer must be loaded before the interpreter, and not into the programs it starts.
-        os.execve(sys.executable, sys.orig_argv, {**os.environ, **kind.load_env()})
+    preload_sanitizer(kind.load_env())
     # By their sonames, the package then gets the build's libraries.
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")

@@ -344,7 +344,8 @@ static const OSSL_ALGORITHM *quirky_query(void *provider, int operation, int *no
 		EVP_CIPHER_get0_provider(sound.fetched), OSSL_OP_CIPHER, no_cache);
 
 	(void)provider;
-	while (strstr(theirs->algorithm_names, ours->algorithm_names) == NULL) {
+	/* Without the colon, the name would also match AES-192-GCM-SIV. */
+	while (strstr(theirs->algorithm_names, "AES-192-GCM:") == NULL) {
 		theirs++;
 	}
 	for (size_t i = 0; theirs->implementation[i].function_id != 0; i++) {

@@ -35,3 +35,13 @@ def sanitizer(folders):
     lines = (line for library in libraries if os.path.exists(library) for line in ldd(library))
     found = re.search(r"/\S*/lib[at]san\.so\S*", "\n".join(lines))
     return found and found[0]
+
+
+def system_folder(soname):
+    """The folder in which the host has this library; None if it is not installed."""
+    out = subprocess.run(["ldconfig", "-p"], capture_output=True, text=True, check=False,
+                         env={"PATH": "/usr/sbin:/sbin:/usr/bin:/bin"}).stdout
+    for line in out.splitlines():
+        if line.split()[:1] == [soname]:
+            return os.path.dirname(line.rpartition("=> ")[2].strip())
+    return None

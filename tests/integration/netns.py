@@ -92,7 +92,9 @@ class Corosync(Kind):
         if path is None:
             raise NetnsError(f"{daemon}: not installed")
         self.daemon = path
-        self.libdir = _system_libdir("libcpg.so.4")
+        self.libdir = build_files.system_folder("libcpg.so.4")
+        if self.libdir is None:
+            raise NetnsError("libcpg.so.4: not installed")
 
     def argv(self, node):
         return [self.daemon, "-f", "-c", node.conf]
@@ -792,12 +794,3 @@ def _ip(*args):
 def _write(path, text):
     with open(path, "w", encoding="utf-8") as f:
         f.write(text)
-
-
-def _system_libdir(soname):
-    out = subprocess.run(["ldconfig", "-p"], capture_output=True, text=True, check=False,
-                         env={"PATH": "/usr/sbin:/sbin:/usr/bin:/bin"}).stdout
-    for line in out.splitlines():
-        if line.split()[:1] == [soname]:
-            return os.path.dirname(line.rpartition("=> ")[2].strip())
-    raise NetnsError(f"{soname}: not installed")

@@ -41,9 +41,13 @@ def show_load(books: list[Console]) -> None:
     """Rate and latency of all books' orders, over the next seconds."""
     for book in books:
         book.ask(FULL_LOAD)
-    time.sleep(SECONDS)
-    reports = [book.report() for book in books]
-    if not all(report["writes"] for report in reports):
+    # On an emulated CPU, a replica that has just returned can lag by more than one interval.
+    for _ in range(60 // SECONDS):
+        time.sleep(SECONDS)
+        reports = [book.report() for book in books]
+        if all(report["writes"] for report in reports):
+            break
+    else:
         raise Failed("a book has had no order acknowledged")
     say(f"acknowledged orders per second: {sum(report['per_second'] for report in reports)}")
     for number, report in enumerate(reports, 1):

@@ -29,6 +29,8 @@ Exit status 0: all rules hold. 1: the violations are printed.
 
 import argparse
 import collections
+import contextlib
+import gc
 import os
 import sys
 
@@ -39,6 +41,19 @@ SHOWN = 5
 Event = collections.namedtuple("Event", "kind t key safe")
 Change = collections.namedtuple("Change", "members left joined")
 Ring = collections.namedtuple("Ring", "rep seq members")
+
+
+@contextlib.contextmanager
+def without_gc():
+    """Pauses Python's cycle collector. A trace becomes millions of tuples without a cycle, and the
+    collector would search them again and again while they are made."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 class Section:
@@ -63,6 +78,7 @@ class Section:
 class Log:
     """One trace."""
 
+    @without_gc()
     def __init__(self, path, told_on=False):
         """told_on: its daemon is a Corosync, which goes on to tell a process that has left of
         changes of the group: they are no part of what the group agrees on."""
@@ -153,6 +169,7 @@ class Check:
     def report(self, rule, text):
         self.found.setdefault(rule, []).append(text)
 
+    @without_gc()
     def run(self):
         self.rings()
         for log in self.logs:
@@ -382,6 +399,7 @@ class Check:
         return any(y - x > self.gap_us for x, y in zip(times, times[1:]))
 
 
+@without_gc()
 def check(paths, faults=(), token_ms=1000, killed=(), told_on=(), stalls=()):
     """All violations in these traces, as lines of text; none: the rules hold.
 

@@ -53,18 +53,17 @@ def losses(logs):
     """What clients miss that another one saw in the same ring, though both were there all along:
     a Loss for each sending node, receiving node and ring; seqs are pairs of process and number."""
     found = collections.defaultdict(set)
-    sections = [{s.ring: s for s in log.sections} for log in logs]
+    sections = [{s.ring: (s, of_senders(s)) for s in log.sections} for log in logs]
     for i, a_log in enumerate(logs):
         for j, b_log in enumerate(logs):
             if i == j:
                 continue
             for ring in sections[i].keys() & sections[j].keys():
-                a, b = sections[i][ring], sections[j][ring]
+                (a, have), (b, seen) = sections[i][ring], sections[j][ring]
                 if not moved_on_together(a_log, a, b_log, b):
                     continue
-                have = of_senders(a)
-                for sender, seqs in of_senders(b).items():
-                    missing = {(sender[1], n) for n in seqs - have[sender]}
+                for sender, seqs in seen.items():
+                    missing = {(sender[1], n) for n in seqs.difference(have.get(sender, ()))}
                     if missing:
                         found[sender[0], a_log.me[0], ring] |= missing
     return [Loss(*key, sorted(seqs)) for key, seqs in found.items()]
@@ -147,11 +146,13 @@ def check_reports(run, nodeid, counter, n_lost, possible):
         run.cluster.wait_log(nodeid, REPORTS[counter])
 
 
+@vscheck.without_gc()
 def logs_of(run, letters):
     """What the clients have written down."""
     return [vscheck.Log(c.path, letters[c.nodeid - 1] == "c") for c in run.clients]
 
 
+@vscheck.without_gc()
 def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))

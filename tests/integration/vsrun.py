@@ -45,17 +45,21 @@ class Client:
         lost = self.proc.returncode == 3 and self.daemon.poll() is not None
         return self.proc.returncode == 0 or lost or self.killed
 
-    def lines(self):
-        """The records of the trace so far."""
+    def trace(self):
+        """The trace so far. Its first record is the header, so a newline precedes every other."""
         try:
             with open(self.path, encoding="ascii") as f:
-                return f.readlines()
+                return f.read()
         except FileNotFoundError:
-            return []
+            return ""
+
+    def lines(self):
+        """The records of the trace so far."""
+        return self.trace().splitlines(keepends=True)
 
     def got(self):
         """Messages that it has got so far."""
-        return sum(1 for line in self.lines() if line.startswith("M "))
+        return self.trace().count("\nM ")
 
     def tail(self):
         """The last records."""

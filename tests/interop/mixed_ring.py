@@ -16,7 +16,7 @@ NODES = (1, 2, 3)
 # stall must not end it, even while all nodes send as fast as they can.
 SHORT = {**vsrun.SHORT, "token": 1500}
 # A client's record of a change in which a member has left with its node.
-NODE_DOWN = re.compile(r"C [^|]*\|[^|]*\.3[,|]")
+NODE_DOWN = re.compile(r"\nC [^|]*\|[^|]*\.3[,|]")
 MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "rrc"}
 # All that a healthy corosync says in such a run; whatever else there is in its log fails the test.
 EXPECTED = re.compile("|".join((
@@ -56,9 +56,8 @@ def all_send(run, count):
                    "--count", count, "--await", len(NODES))
 
     def has_all(client):
-        lines = client.lines()
-        checks.expect(not any(map(NODE_DOWN.match, lines)), "the ring has split without a fault")
-        return sum(line.startswith("M ") for line in lines) >= count * len(NODES)
+        checks.expect(not NODE_DOWN.search(client.trace()), "the ring has split without a fault")
+        return client.got() >= count * len(NODES)
 
     vsrun.wait_for(lambda: all(map(has_all, run.running())), 600,
                    lambda: f"the clients have {[c.got() for c in run.clients]} messages")

@@ -88,6 +88,7 @@ def same_result(args):
     for encoding in ("utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"):
         variants[encoding] = CLEAN.encode(encoding)
         variants[encoding + " with a mark"] = ("\ufeff" + variants["CRLF"]).encode(encoding)
+        variants[encoding + " with emoji"] = ("# \U0001f451 \U0001f451\n" + CLEAN).encode(encoding)
     clean = conf(args, "print", CLEAN)
     if clean[0] != 0 or clean[2] or "totem.transport: udpu\n" not in clean[1]:
         raise vsrun.Failed(f"the clean file gives {clean}")
@@ -126,6 +127,7 @@ def refusals(args):
         (sub(r"node3\n(.*)\n\t\}", r"node3\n\1 }"), r":24: the closing brace is .* the value"),
         (CLEAN.rstrip()[:-1], r"section of line 33: a closing brace is missing"),
         (CLEAN.encode("utf-16")[:-1], r"UTF-16.*save the file as UTF-8"),
+        (("# \ud83d\n" + CLEAN).encode("utf-16", "surrogatepass"), r"nor valid UTF-16"),
         ("# nothing\n", r"the file is empty"),
         (CLEAN + "uidgid {\ngid: root#ops\n}\n", r'"root#ops"'),
         (totem("ip_dscp: 64"), r":4: .*0 to 63.*af11"),

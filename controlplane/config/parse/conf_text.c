@@ -13,6 +13,8 @@
 #include <string.h>
 
 #define UTF8_BOM "\xef\xbb\xbf"
+/** Bytes of the longest character of UTF-16 and UTF-32. */
+#define WIDE_CHAR_MAX 4u
 
 /** Characters that an editor shows as a blank, or not at all. */
 static const struct invisible {
@@ -85,21 +87,32 @@ static const char *wide_encoding(const char *b, size_t len)
 	return memcmp(b, "\xfe\xff", 2) == 0 || (b[0] == 0 && b[2] == 0) ? "UTF-16BE" : NULL;
 }
 
-/** @param out [2 * *len]; *len becomes the length of the result */
+/**
+ * iconv() copies its input into a buffer that it frees without wiping. It gets a character or two
+ * at a time, so that the buffer never holds totem.key.
+ *
+ * @param out [2 * *len]; *len becomes the length of the result
+ */
 static int to_utf8(const char *encoding, const char *bytes, char *out, size_t *len)
 {
 	iconv_t cd = iconv_open("UTF-8", encoding);
 	char *in = (char *)(uintptr_t)bytes; /* iconv() only reads it */
-	size_t in_left = *len;
+	const char *end = bytes + *len;
 	size_t out_left = 2 * *len;
 
 	if ((intptr_t)cd == -1) {
 		return -EILSEQ;
 	}
-	size_t rc = iconv(cd, &in, &in_left, &out, &out_left);
+	/* A step may end within a surrogate pair, so only one without progress is an error. */
+	for (const char *before = NULL; in != before && in != end;) {
+		size_t step = CN_MIN((size_t)(end - in), WIDE_CHAR_MAX);
+
+		before = in;
+		(void)iconv(cd, &in, &step, &out, &out_left);
+	}
 	(void)iconv_close(cd);
 	*len = 2 * *len - out_left;
-	return rc == (size_t)-1 ? -EILSEQ : 0;
+	return in == end ? 0 : -EILSEQ;
 }
 
 /* A single CR in a file with LF line ends does not end a line: Corosync reads on, so the rest of a

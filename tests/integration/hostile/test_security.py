@@ -451,7 +451,8 @@ def secrecy(args):
 
 
 def secrecy_of_refused_files(args):
-    """The daemon outlives a reload that it refuses, and must not keep the key of that file."""
+    """The daemon outlives a reload that it refuses, and must not keep the key of that file.
+    iconv converts a file of UTF-16 by way of UTF-32."""
     with vsrun.Run(args.build, nodes=1, quick=False, transport=KNET, totem=RECORDABLE) as run:
         node, key = run.cluster.nodes[1], os.urandom(100).hex()
         run.up()
@@ -461,8 +462,11 @@ def secrecy_of_refused_files(args):
                 f.write(data)
             reload_all(run)
             wait_logged(run, run.nodes, error, 1)
-            expect(not holds(memory_of(node.daemon.pid)[0], key.encode()),
-                   f"a core dump has the key after {error!r}")
+            dump = memory_of(node.daemon.pid)[0]
+            for encoding in ("utf-8", "utf-16-le", "utf-32-le"):
+                pieces = (key[at:at + 16].encode(encoding) for at in range(0, len(key) - 15, 16))
+                expect(not any(piece in dump for piece in pieces),
+                       f"a core dump has the key in {encoding} after {error!r}")
 
 
 def main():

@@ -104,12 +104,16 @@ def has_merged(log, node, ring):
     return False
 
 
+def firsts(loss, logs):
+    """The first message of the sender's node in the ring, as each of that node's clients has it."""
+    return [next((e.key[1:] for e in s.events if e.kind == "M" and e.key[0] == loss.sender), None)
+            for log in logs if log.me[0] == loss.sender
+            for s in log.sections if s.ring == loss.ring]
+
+
 def is_first(loss, logs):
     """True if the loss is one message, and no client got an earlier one of its node in the ring."""
-    firsts = (next((e.key[1:] for e in s.events if e.kind == "M" and e.key[0] == loss.sender), None)
-              for log in logs if log.me[0] == loss.sender
-              for s in log.sections if s.ring == loss.ring)
-    return len(loss.seqs) == 1 and loss.seqs[0] in firsts
+    return len(loss.seqs) == 1 and loss.seqs[0] in firsts(loss, logs)
 
 
 def is_tail(loss, logs):
@@ -126,6 +130,15 @@ def is_tail(loss, logs):
 def is_freed_early(loss, logs, kind):
     """True for a loss that a token explains which one Corosync has retransmitted to another."""
     return sum(kind[n] == "c" for n in loss.ring.members) > 1 and is_tail(loss, logs)
+
+
+def split_by_cause(loss, logs):
+    """The loss, or two: in one ring a node can miss a sender's first message and its last ones."""
+    first = next((seq for seq in firsts(loss, logs) if seq in loss.seqs), None)
+    rest = loss._replace(seqs=[seq for seq in loss.seqs if seq != first])
+    if first is None or not rest.seqs or is_tail(loss, logs) or not is_tail(rest, logs):
+        return [loss]
+    return [loss._replace(seqs=[first]), rest]
 
 
 def is_allowed(loss, logs, kind):
@@ -157,7 +170,7 @@ def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))
     logs = [log for log in logs if log.me is not None]
-    found = losses(logs)
+    found = [one for loss in losses(logs) for one in split_by_cause(loss, logs)]
     bad, count = [], collections.Counter()
     for loss in found:
         way = kind[loss.sender] + kind[loss.receiver]

@@ -114,6 +114,7 @@ struct cn_core_conf {
 	bool show_first;
 	/** Send before delivering. For a client in the poll thread, which waits for both. */
 	bool send_first;
+	bool multicast; /**< a frame to all also reaches the nodes outside the ring */
 	cn_ns check_ns; /**< totem.downcheck: how often a lone node looks at its interface */
 };
 

@@ -49,6 +49,7 @@ struct cn_core {
 	const struct cn_totem_stats *totem_stats;
 	cn_ns token_interval;   /**< the last that was counted */
 	uint64_t offers_before; /**< those that were accepted before the running step */
+	cn_ns lone_frame_at;    /**< when a ring of one may multicast an ordered frame again */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
 	struct cn_pacer pacer;

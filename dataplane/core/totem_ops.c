@@ -25,10 +25,34 @@ static void op_put(void *env, struct cn_frame *f)
 	frame_put(env, f);
 }
 
+/**
+ * Decides whether a lone node keeps a frame off the network. No other member paces its ring, so its
+ * multicasts would fill the other nodes' receive queues: they would lose heartbeats, drop each
+ * other, and not merge with it. Other rings find a busy ring by its frames, so one goes out in each
+ * totem.merge.
+ */
+static bool withholds(struct cn_core *c, const struct cn_frame *f)
+{
+	const struct cn_ring *r = cn_totem_ring(c->totem);
+
+	/* c->alone stays set until the configuration of a larger ring has been delivered. */
+	if (!c->conf.multicast || type_of(f) != CN_WIRE_MCAST || r == NULL || r->n_members != 1) {
+		return false;
+	}
+	if (c->now < c->lone_frame_at) {
+		return true;
+	}
+	c->lone_frame_at = c->now + c->conf.totem.merge_ns;
+	return false;
+}
+
 static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 {
 	struct cn_core *c = env;
 
+	if (c->alone && withholds(c, f)) {
+		return;
+	}
 	if (c->alone && c->detector != NULL && cn_detector_stays_alone(c->detector)) {
 		to = c->conf.detector.me;
 	}

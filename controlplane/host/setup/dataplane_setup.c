@@ -446,6 +446,7 @@ static int open_core(struct cn_planes *p)
 		/* The kernel takes as long to send a token as to wake all clients. */
 		.show_first = p->realtime && strcmp(p->transport_ops->name, "udp") == 0,
 		.send_first = p->embedded,
+		.multicast = p->caps.multicast,
 		.check_ns = CN_MS(p->conf->totem.downcheck_ms)};
 
 	p->snapshots = cc.snapshots = cn_snapshots_alloc();

@@ -15,6 +15,7 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from dpdk_ring import GROUP, MULTICAST, counter, has_dpdk, ring
+from udp_forms import busy_alone
 
 
 def interrupts(args):
@@ -298,6 +299,7 @@ def main():
         ("beside two kernel nodes, udpu", ring("udpu", 4, True)),
         ("beside two kernel nodes, udp multicast", ring("udp", 4, True)),
         ("beside two kernel nodes, udp multicast, IPv6", ring("udp", 6, True)),
+        ("a busy node alone, udp multicast", busy_alone(netns.CoronetDpdk)),
         ("asleep when idle", ring("udpu", 4, False, idle="block")),
         ("asleep on interrupts", interrupts),
         ("full frames in two fragments", ring("udpu", 4, True, netmtu=1600)),

@@ -4,7 +4,9 @@
 import time
 
 import harness  # noqa: F401
+import netns
 import vsrun
+from checks import expect
 from dpdk_ring import GROUP, MULTICAST
 
 
@@ -40,6 +42,27 @@ def form(transport, family, mtu=1500, netmtu=None):
             text = run.verdict(least=1000)
             run.stop()
             return text
+    return part
+
+
+def busy_alone(lone=netns.Coronet):
+    """Node 1 is alone on a multicast group, and its client sends as fast as it can. It keeps its
+    frames off the network, and yet node 2 finds it. lone: the class of its daemon."""
+    def part(args):
+        count, size = 500, 20000
+        kinds = {1: lone.of_build(args.build), 2: netns.Coronet.of_build(args.build)}
+        with vsrun.Run(args.build, 2, seed=args.seed, kind=kinds, transport="udp",
+                       extra=MULTICAST % GROUP[4]) as run:
+            run.up(1)
+            run.client(1, "--min", size, "--max", size, "--rate", 0)
+            run.clients_have(count, 60)
+            sent = run.fresh_figures(1)["transport.tx_bytes"]
+            expect(sent < count * size // 10, f"node 1 has sent {sent} bytes to nobody")
+            run.up(2)
+            run.finish()
+            text = run.verdict(least=count)
+            run.stop()
+            return f"{sent} bytes while alone; {text}"
     return part
 
 

@@ -48,6 +48,30 @@ static void core_step__ring_of_one__its_frames_marked_and_members_told(void **st
 	world_close(&w);
 }
 
+/** Other rings find a busy one by its frames, so one in each totem.merge of 200 ms goes out. */
+static void core_step__busy_ring_of_one_on_multicast__five_frames_a_second(void **state)
+{
+	uint32_t n_frames = 0;
+
+	(void)state;
+	world_open(&w, &(struct world_want){.multicast = true});
+	world_form(&w);
+	world_run(&w, CN_SEC(1));
+	uint32_t first = w.net->n_sent;
+	uint32_t delivered = w.n_delivered;
+
+	for (uint32_t i = 0; i < 100; i++) {
+		w.n_waiting = 20;
+		world_run(&w, CN_MS(10));
+	}
+	for (uint32_t i = first; i < w.net->n_sent; i++) {
+		n_frames += w.net->sent[i].head[3] == CN_WIRE_MCAST;
+	}
+	assert_int_equal(w.n_delivered - delivered, 2000);
+	assert_int_equal(n_frames, 5);
+	world_close(&w);
+}
+
 /** Before it is installed, too: recovery sends a lot. */
 static void core_command__send_commit_token__names_the_members(void **state)
 {
@@ -132,6 +156,7 @@ int main(void)
 		cmocka_unit_test(
 			core_step__parked_token__only_a_few_clients_are_woken_before_the_frame),
 		cmocka_unit_test(core_step__frame_and_token_queued__no_client_is_woken_before_them),
+		cmocka_unit_test(core_step__busy_ring_of_one_on_multicast__five_frames_a_second),
 		cmocka_unit_test(core_command__send_commit_token__names_the_members),
 	};
 

@@ -304,6 +304,7 @@ void world_open(struct world *w, const struct world_want *want)
 		.delivery_env = w,
 		.source = &source_ops,
 		.show_first = want->show_first,
+		.multicast = want->multicast,
 		.source_env = w,
 		.idle = CN_IDLE_BLOCK,
 		.check_ns = CN_MS(500)};

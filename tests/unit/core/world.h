@@ -23,6 +23,7 @@ struct world_want {
 	bool down;            /**< the interface is not there at first */
 	bool wakeups;         /**< the channel makes eventfds */
 	bool show_first;      /**< as of the core's settings */
+	bool multicast;       /**< as of the core's settings */
 	uint32_t data_frames; /**< 0: plenty */
 	uint32_t n_other;     /**< of the channel; 0: 64 */
 };

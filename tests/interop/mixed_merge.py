@@ -132,13 +132,13 @@ def is_freed_early(loss, logs, kind):
     return sum(kind[n] == "c" for n in loss.ring.members) > 1 and is_tail(loss, logs)
 
 
-def split_by_cause(loss, logs):
+def split_by_cause(loss, logs, kind):
     """The loss, or two: in one ring a node can miss a sender's first message and its last ones."""
     first = next((seq for seq in firsts(loss, logs) if seq in loss.seqs), None)
     rest = loss._replace(seqs=[seq for seq in loss.seqs if seq != first])
-    if first is None or not rest.seqs or is_tail(loss, logs) or not is_tail(rest, logs):
-        return [loss]
-    return [loss._replace(seqs=[first]), rest]
+    if first and rest.seqs and not is_tail(loss, logs) and is_freed_early(rest, logs, kind):
+        return [loss._replace(seqs=[first]), rest]
+    return [loss]
 
 
 def is_allowed(loss, logs, kind):
@@ -170,7 +170,7 @@ def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))
     logs = [log for log in logs if log.me is not None]
-    found = [one for loss in losses(logs) for one in split_by_cause(loss, logs)]
+    found = [one for loss in losses(logs) for one in split_by_cause(loss, logs, kind)]
     bad, count = [], collections.Counter()
     for loss in found:
         way = kind[loss.sender] + kind[loss.receiver]

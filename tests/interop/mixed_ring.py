@@ -56,8 +56,9 @@ def all_send(run, count):
                    "--count", count, "--await", len(NODES))
 
     def has_all(client):
+        got = client.got()  # first, so that the search covers all that is counted
         checks.expect(not NODE_DOWN.search(client.trace()), "the ring has split without a fault")
-        return client.got() >= count * len(NODES)
+        return got >= count * len(NODES)
 
     vsrun.wait_for(lambda: all(map(has_all, run.running())), 600,
                    lambda: f"the clients have {[c.got() for c in run.clients]} messages")

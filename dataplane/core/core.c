@@ -489,6 +489,7 @@ static void look_for_stall(struct cn_core *c, cn_ns now)
 
 uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 {
+	uint64_t withheld = c->stats.tx_withheld;
 	uint32_t work = 0;
 	uint32_t received;
 
@@ -517,6 +518,8 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 		check_link(c, false);
 	}
 	work += show_and_flush(c); /* a frame to ourselves can be received now */
+	/* A step whose frames were all withheld is not idle: its deliveries may free a sender. */
+	work += (uint32_t)(c->stats.tx_withheld - withheld);
 	if (now >= c->slot_at) {
 		lend_slot(c);
 	}

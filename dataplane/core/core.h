@@ -114,7 +114,7 @@ struct cn_core_conf {
 	bool show_first;
 	/** Send before delivering. For a client in the poll thread, which waits for both. */
 	bool send_first;
-	bool multicast; /**< a frame to all also reaches the nodes outside the ring */
+	bool multicast; /**< the transport sends a frame for all as one multicast */
 	cn_ns check_ns; /**< totem.downcheck: how often a lone node looks at its interface */
 };
 
@@ -129,6 +129,7 @@ struct cn_core_conf {
 	X(tx_again, "times the transport took less than offered")                             \
 	X(tx_dropped, "frames dropped because of that")                                       \
 	X(tx_paced, "times frames waited for totem.pacing_rate")                              \
+	X(tx_withheld, "ordered frames that a ring of one node did not multicast")            \
 	X(to_control, "frames handed to the control plane")                                   \
 	X(to_control_dropped, "frames dropped because its ring was full")                     \
 	X(flushed, "frames thrown away because they had waited too long")                     \

@@ -26,12 +26,14 @@ static void op_put(void *env, struct cn_frame *f)
 }
 
 /**
- * Decides whether a lone node keeps a frame off the network. No other member paces its ring, so its
+ * Keeps a lone node's ordered frames off the network. No other member paces its ring, so its
  * multicasts would fill the other nodes' receive queues: they would lose heartbeats, drop each
- * other, and not merge with it. Other rings find a busy ring by its frames, so one goes out in each
- * totem.merge.
+ * other, and not merge with it. Nodes without heartbeats find a busy ring only by its frames, so
+ * one in each totem.merge goes out.
+ *
+ * @return false: the frame must be sent
  */
-static bool withholds(struct cn_core *c, const struct cn_frame *f)
+static bool try_withhold(struct cn_core *c, const struct cn_frame *f)
 {
 	const struct cn_ring *r = cn_totem_ring(c->totem);
 
@@ -40,6 +42,7 @@ static bool withholds(struct cn_core *c, const struct cn_frame *f)
 		return false;
 	}
 	if (c->now < c->lone_frame_at) {
+		c->stats.tx_withheld++;
 		return true;
 	}
 	c->lone_frame_at = c->now + c->conf.totem.merge_ns;
@@ -50,7 +53,7 @@ static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 {
 	struct cn_core *c = env;
 
-	if (c->alone && withholds(c, f)) {
+	if (c->alone && try_withhold(c, f)) {
 		return;
 	}
 	if (c->alone && c->detector != NULL && cn_detector_stays_alone(c->detector)) {

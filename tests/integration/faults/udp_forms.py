@@ -47,7 +47,7 @@ def form(transport, family, mtu=1500, netmtu=None):
 
 def busy_alone(lone=netns.Coronet):
     """Node 1 is alone on a multicast group, and its client sends as fast as it can. It keeps its
-    frames off the network, and yet node 2 finds it. lone: the class of its daemon."""
+    frames off the network until node 2 joins. lone: the class of its daemon."""
     def part(args):
         count, size = 500, 20000
         kinds = {1: lone.of_build(args.build), 2: netns.Coronet.of_build(args.build)}

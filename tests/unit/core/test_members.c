@@ -72,6 +72,31 @@ static void core_step__busy_ring_of_one_on_multicast__five_frames_a_second(void 
 	world_close(&w);
 }
 
+/** @return the work that the steps report in which a parked ring of one orders 200 messages */
+static uint32_t work_of_messages(bool multicast)
+{
+	uint32_t work = 0;
+
+	world_open(&w, &(struct world_want){.multicast = multicast});
+	w.features = CN_FEATURE_PARK;
+	world_form(&w);
+	world_run(&w, CN_SEC(1));
+	w.n_waiting = 200;
+	for (uint32_t i = 0; i < 1000 && w.n_delivered < 200; i++) {
+		work += cn_core_step(w.core, w.now);
+	}
+	assert_int_equal(w.n_delivered, 200);
+	world_close(&w);
+	return work;
+}
+
+/** Otherwise the poll thread would take a busy step for an idle one, and sleep. */
+static void core_step__frames_withheld__count_as_work(void **state)
+{
+	(void)state;
+	assert_int_equal(work_of_messages(true), work_of_messages(false));
+}
+
 /** Before it is installed, too: recovery sends a lot. */
 static void core_command__send_commit_token__names_the_members(void **state)
 {
@@ -157,6 +182,7 @@ int main(void)
 			core_step__parked_token__only_a_few_clients_are_woken_before_the_frame),
 		cmocka_unit_test(core_step__frame_and_token_queued__no_client_is_woken_before_them),
 		cmocka_unit_test(core_step__busy_ring_of_one_on_multicast__five_frames_a_second),
+		cmocka_unit_test(core_step__frames_withheld__count_as_work),
 		cmocka_unit_test(core_command__send_commit_token__names_the_members),
 	};
 

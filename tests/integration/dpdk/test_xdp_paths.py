@@ -244,8 +244,12 @@ def lost_redirects(args):
             stdout=subprocess.PIPE), "ready")
         exchange(run)
         run.cluster.wait_log(1, "the driver of eth0 loses what XDP redirects")
-        shown = run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "status"]).stdout
-        expect("kernel bypass, link 0: 0 queues;" in shown, shown)
+
+        def status():
+            return run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "status"]).stdout
+
+        # The daemon writes its status once a second, so the log may be ahead of it.
+        vsrun.wait_for(lambda: "kernel bypass, link 0: 0 queues;" in status(), 60, status)
 
 
 PARTS = [("batches of GRO", gro_batches),

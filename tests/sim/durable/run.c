@@ -405,7 +405,8 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 		service_begin();
 		upgrade_begin(seed);
 	}
-	while (run.sim->now < o.heal_at && run.sim->check.n == 0) {
+	while (run.sim->now < o.heal_at && run.sim->check.n == 0 &&
+		run.sim->n_events < run.sim->max_events) {
 		cn_sim_until(run.sim, run.sim->now + o.token);
 	}
 	ending_run();

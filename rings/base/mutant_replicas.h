@@ -173,6 +173,7 @@
 	X(room_log_takes_all, "the log takes the room of the next snapshot") \
 	X(room_snapshot_late, "a snapshot is not taken early when room gets short") \
 	X(room_held_in_vain, "the log waits for a snapshot that cannot fit") \
+	X(room_stays_with_holds, "log is held for others although no snapshot fits beside it") \
 	X(room_wait_unreported, "a replica is ready while its log waits for a snapshot") \
 	X(room_keeps_backups_away, "a backup waits for an own snapshot that fails") \
 	X(past_shows_no_fork, "a snapshot erases a branch that the peers' epochs refute") \

@@ -446,6 +446,7 @@ MUTANTS = {
     "room_log_takes_all": "W7",
     "room_snapshot_late": "a_small_disk_gets_its_snapshot_early",
     "room_held_in_vain": "no_room_is_held_for_a_snapshot_that_cannot_fit",
+    "room_stays_with_holds": "a_held_log_gives_way_to_a_snapshot",
     "room_wait_unreported": "a_log_that_stands_still_says_so",
     "room_keeps_backups_away": "a_small_disk_gives_a_backup",
     "past_shows_no_fork": "the_last_copy_is_kept_if_all_of_it_is_trimmed",

@@ -497,7 +497,7 @@ static bool trim(struct cn_durable *d)
 			!CN_MUTANT(retention_misses_new_voter))) {
 		cn_durable_note_positions(d);
 	}
-	if (!log->full) {
+	if (!log->full && !cn_durable_room_ends_holds(d)) {
 		const uint64_t by_peers = cn_durable_unneeded(d);
 
 		index = CN_MIN(index, CN_MIN(by_peers, cn_durable_unneeded_by_voters(d)));

@@ -79,6 +79,16 @@ uint64_t cn_durable_room_for_others(const struct cn_durable *d)
 	return left_of(d->room.capacity, 2 * d->log.snapshot_len) / 2;
 }
 
+/*
+ * That limit does not count the log behind the snapshot, which may have grown long while the
+ * snapshot was written. If the holds then stayed, that log would grow until no trim could help.
+ */
+bool cn_durable_room_ends_holds(const struct cn_durable *d)
+{
+	return !d->config.own_state && !cn_durable_room_fits_snapshot(d) && !awaits_trim(&d->log) &&
+	       !CN_MUTANT(room_stays_with_holds);
+}
+
 /** Half of the budget is free at once, and the rest in step with the snapshot. */
 static bool outruns_snapshot(struct cn_durable *d)
 {

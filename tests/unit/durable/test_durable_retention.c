@@ -125,6 +125,28 @@ static void the_log_for_a_peer_leaves_room(void **state)
 	assert_in_range(cn_durable_hold_limit(a->d), 1, STATE_LEN / 2);
 }
 
+/** The held log is within its limit, but no snapshot fits beside it and the newer log. */
+static void a_held_log_gives_way_to_a_snapshot(void **state)
+{
+	uint64_t n_taken;
+
+	(void)state;
+	begin_with_large_state();
+	cn_durable_export_hold(a->d, a->d->log.snapshot.point.index);
+	for (n_taken = a->n_snapshots; a->n_snapshots == n_taken;) {
+		write_some(a, 1, 7000);
+	}
+	while (cn_durable_applied_log_len(a->d) < STATE_LEN - STATE_LEN / 8) {
+		write_some(a, 1, 7000);
+	}
+	n_taken = cn_bed_status(a).counters.snapshots_taken;
+	cn_simfs_set_capacity(a->fs, cn_simfs_used(a->fs) + STATE_LEN / 2);
+	cn_bed_run(CN_SEC(2));
+	write_some(a, 30, 7000);
+	assert_true(cn_bed_status(a).counters.snapshots_taken > n_taken);
+	assert_int_equal(a->n_snapshots, cn_bed_status(a).counters.snapshots_taken);
+}
+
 /** A's snapshots are slow, so its log waits for them. That is a full disk only if they fail. */
 static void a_log_that_waits_for_a_snapshot_is_not_full(void **state)
 {
@@ -300,6 +322,7 @@ int main(int argc, char **argv)
 		TEST(a_new_voter_counts_at_the_next_trim),
 		TEST(a_small_disk_gets_its_snapshot_early),
 		TEST(the_log_for_a_peer_leaves_room),
+		TEST(a_held_log_gives_way_to_a_snapshot),
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(no_room_is_held_for_a_snapshot_that_cannot_fit),
 		TEST(no_room_is_held_for_a_state_that_has_grown),

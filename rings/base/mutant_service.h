@@ -78,6 +78,7 @@
 	X(service_stuck_serves, "a replica that is cut off without knowing keeps its clients") \
 	X(service_orphans_stay, "only its owner ends a session") \
 	X(service_restore_resets_silence, "a snapshot gives a dead client a new timeout") \
+	X(service_timer_spins, "a timer is awaited by a group's time that stands still") \
 	X(service_outage_counts, "the group's outage counts as the client's silence")
 /* clang-format on */
 

@@ -504,6 +504,7 @@ MUTANTS = {
     "service_stuck_serves": "idle_client_leaves_a_hung_daemon",
     "service_orphans_stay": "orphan_expires",
     "service_restore_resets_silence": "restores_prolong_no_session",
+    "service_timer_spins": "timer_sleeps_while_the_clocks_are_behind",
     "service_outage_counts": "outage_expires_nothing",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",

@@ -213,11 +213,10 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 	       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 }
 
-uint64_t cn_durable_group_time(const struct cn_durable *d)
+uint64_t cn_durable_group_time(const struct cn_durable *d, uint64_t *ret_clock)
 {
-	const uint64_t clock = cn_durable_timestamp(d);
-
-	return CN_MAX(clock, d->apply.point.time_ns);
+	*ret_clock = cn_durable_timestamp(d);
+	return CN_MAX(*ret_clock, d->apply.point.time_ns);
 }
 
 cs_error_t cn_durable_query(

@@ -79,8 +79,12 @@ uint64_t cn_durable_n_open_calls(const struct cn_durable *d);
 /** @return whether another replica is in the view, and says that it works. @role owner */
 bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation);
 
-/** @return the time that an entry would get now. @role owner */
-uint64_t cn_durable_group_time(const struct cn_durable *d);
+/**
+ * @param ret_clock the wall clock. While that is behind the log, the group's time stands still.
+ * @return the time that an entry would get now
+ * @role owner
+ */
+uint64_t cn_durable_group_time(const struct cn_durable *d, uint64_t *ret_clock);
 
 /**
  * Takes an operation, once sessions have begun. Requests leave half of the window to the program.

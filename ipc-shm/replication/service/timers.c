@@ -18,15 +18,19 @@ void cn_server_fire_timers(struct cn_server *s)
 	const bool may_fire =
 		s->standing.ready && (s->standing.vouches || CN_MUTANT(fitness_uncompared_fires));
 	uint64_t time_ns;
+	uint64_t clock;
 	size_t n;
 
 	if (due == UINT64_MAX || !may_fire || s->n_timers_open != 0) {
 		s->timers_due_at = CN_NEVER;
 		return;
 	}
-	time_ns = cn_durable_group_time(s->replica);
+	time_ns = cn_durable_group_time(s->replica, &clock);
 	if (time_ns < due) {
-		(void)cn_server_reached(s, s->now + cn_ns_min(due - time_ns, s->host.limits.sweep));
+		/* A wait by a time that stands still would be repeated, in a busy loop if short. */
+		const cn_ns wait = due - (CN_MUTANT(service_timer_spins) ? time_ns : clock);
+
+		(void)cn_server_reached(s, s->now + cn_ns_min(wait, s->host.limits.sweep));
 		return;
 	}
 	s->timers_due_at = cn_ns_min(s->timers_due_at, s->now);

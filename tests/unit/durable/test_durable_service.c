@@ -338,6 +338,21 @@ static void timer_fires_on_time(void **state)
 	assert_int_equal(cn_durable_sessions(b->d)->voids.len, 0);
 }
 
+/** The group's time stands still until the clocks have reached the log's again. */
+static void timer_sleeps_while_the_clocks_are_behind(void **state)
+{
+	(void)state;
+	begin_service();
+	a->clock_offset = b->clock_offset = c->clock_offset = -(int64_t)CN_SEC(10);
+	cn_bed_serve(CN_SEC(3));
+	submit(x, REQUEST(.delay = CN_US(1)));
+	cn_bed_serve(MOMENT);
+	assert_int_equal(APPLIED(b, TIMER), 0);
+	assert_true(cn_sim_port_step(&bed.ports[1], SIZE_MAX) > bed.now + CN_US(1));
+	cn_bed_serve(CN_SEC(8));
+	assert_int_equal(APPLIED(b, TIMER), 1);
+}
+
 static void timer_outlives_a_hung_sequencer(void **state)
 {
 	(void)state;
@@ -664,6 +679,7 @@ int main(int argc, char **argv)
 		PLAY(client_leaves_a_hung_disk),
 		PLAY(idle_client_leaves_a_hung_daemon),
 		PLAY(timer_fires_on_time),
+		PLAY(timer_sleeps_while_the_clocks_are_behind),
 		PLAY(timer_outlives_a_hung_sequencer),
 		PLAY(unread_replies_end_only_their_session),
 		PLAY(client_that_never_reads_is_refused),

@@ -63,6 +63,7 @@
 	X(mirror_trusts_gap, "a backup is dropped although its history cannot be compared") \
 	X(mirror_trusts_index, "a backup counts as current if it has the group's last index") \
 	X(mirror_forgets_fork, "a mirror forgets that the group has another history") \
+	X(mirror_trusts_lost_snapshot, "a snapshot of lost entries refutes a sound backup") \
 	X(mirror_any_group, "a backup is replaced by one of another group") \
 	X(mirror_files_unsynced, "a backup's state file is replaced before its files are named") \
 	X(mirror_commit_unsynced, "a backup is deleted before its replacement is synced") \

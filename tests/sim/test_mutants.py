@@ -304,6 +304,7 @@ MUTANTS = {
     "mirror_trusts_gap": "C2",
     "mirror_trusts_index": "C3",
     "mirror_forgets_fork": "C5",
+    "mirror_trusts_lost_snapshot": "C4",
     "mirror_any_group": "C2",
     "mirror_files_unsynced": "C1",
     "mirror_commit_unsynced": "C1",

@@ -35,6 +35,7 @@ struct mirror {
 	struct cn_mirror_dir dir;
 	struct source log, fresh; /**< of the current copy, and of the next */
 	uint64_t fetched;         /**< of the next copy's snapshot [bytes] */
+	uint64_t fresh_epoch;     /**< the current copy's, when the next copy's client began */
 	cn_ns progress_at, check_at;
 	cn_ns refresh_at; /**< a failed connect holds the log up, so the next one waits */
 	uint64_t version; /**< the highest of the service's logic that the group has shown */
@@ -108,6 +109,7 @@ static bool open_source(struct mirror *m)
 		*s = (struct source){0};
 	} else {
 		cn_service_client_mirror(s->remote.protocol, NULL);
+		m->fresh_epoch = current_of(m)->last.epoch;
 	}
 	m->progress_at = cn_clock_now();
 	return true;
@@ -296,6 +298,16 @@ static enum continuity judge_continuity(struct mirror *m)
 		       : CONTINUITY_UNKNOWN;
 }
 
+/**
+ * The current copy has followed the group into a later epoch meanwhile. If the two differ, the
+ * group has lost the next copy's entries, and a refusal would end a sound mirror for good.
+ */
+static bool next_is_outdated(const struct mirror *m)
+{
+	return current_of(m)->last.epoch > CN_MAX(m->fresh_epoch, whole_next_of(m)->last.epoch) &&
+	       !CN_MUTANT(mirror_trusts_lost_snapshot);
+}
+
 /** Replaces the current copy by the next, if that loses nothing. */
 static bool take_over(struct mirror *m)
 {
@@ -303,6 +315,13 @@ static bool take_over(struct mirror *m)
 
 	if (continuity == CONTINUITY_PENDING || continuity == CONTINUITY_UNREADABLE) {
 		return continuity == CONTINUITY_PENDING;
+	}
+	if (continuity == CONTINUITY_OTHER && next_is_outdated(m)) {
+		(void)cn_replica_cmd_fail(
+			"The group has lost writes of the snapshot. Fetching a new snapshot.");
+		close_source(&m->fresh);
+		cn_mirror_drop_next(&m->dir);
+		return true;
 	}
 	if (continuity == CONTINUITY_OTHER) {
 		return refuse_other_history(m);

@@ -19,6 +19,9 @@ struct logged {
 
 static struct logged entries[ENTRIES_MAX]; /**< of all histories */
 
+/** The steps of cn_group_outdate_snapshot(). */
+enum outdating { NOT_OUTDATING, AWAITS_SNAPSHOT, SENDS_SNAPSHOT, HAS_FORKED };
+
 static struct group {
 	struct cn_rng rng;
 	size_t n_entries;
@@ -26,6 +29,8 @@ static struct group {
 	uint64_t id, epoch, oldest;
 	unsigned n_losses, n_polls_left;
 	enum cn_group_mood mood;
+	enum outdating outdating;
+	uint64_t fork; /**< the last index that the outdated snapshot shares with the new epoch */
 	struct client {
 		struct cn_service_client protocol;
 		bool is_open;
@@ -93,6 +98,11 @@ void cn_group_lose(uint64_t n)
 	}
 	group.n_losses++;
 	cn_group_elect();
+}
+
+void cn_group_outdate_snapshot(void)
+{
+	group.outdating = AWAITS_SNAPSHOT;
 }
 
 void cn_group_recover(void)
@@ -220,6 +230,27 @@ static void give_snapshot(struct client *c, struct coronet_client_event *ret)
 		.len = o->mode == CN_FOLLOWER_CHUNKS ? sizeof chunk : 0};
 }
 
+/** Advances cn_group_outdate_snapshot(). @return whether this client gets nothing now */
+static bool is_delayed(const struct client *c)
+{
+	const struct client *fresh = &group.clients[1];
+	const uint64_t logged = group.clients[0].protocol.follower.last.index;
+
+	if (group.outdating == AWAITS_SNAPSHOT && c == fresh) {
+		group.outdating = SENDS_SNAPSHOT;
+		group.fork = group.head->entry.index;
+		cn_group_write(5);
+	} else if (group.outdating == SENDS_SNAPSHOT && fresh->n_chunks > N_CHUNKS) {
+		group.outdating = HAS_FORKED;
+		cn_group_lose(5);
+		cn_group_write(2);
+	} else if (group.outdating == HAS_FORKED && logged == group.fork + 1) {
+		cn_group_trim(0);
+	}
+	return c == fresh ? group.outdating == HAS_FORKED
+			  : group.outdating == SENDS_SNAPSHOT && logged == group.fork;
+}
+
 cs_error_t fake_coronet_client_poll(coronet_client_t client, int timeout_ms,
 	struct coronet_client_event *events, size_t cap, size_t *ret_n)
 {
@@ -236,7 +267,7 @@ cs_error_t fake_coronet_client_poll(coronet_client_t client, int timeout_ms,
 	group.n_polls_left--;
 	act();
 	o->target = o->target != 0 ? o->target : group.head->entry.index;
-	if (one_in(3)) {
+	if (is_delayed(c) || one_in(3)) {
 		return CS_OK; /* the network is slow */
 	}
 	if (o->mode != CN_FOLLOWER_ENTRIES) {

@@ -38,6 +38,12 @@ void cn_group_trim(uint64_t n);
 /** Forgets up to n entries, and elects, as a group with no_sync may after a power failure. */
 void cn_group_lose(uint64_t n);
 
+/**
+ * The group loses the last entries of the next snapshot that it sends beside a log. The log's
+ * client gets the new epoch's first entry and is then trimmed away; the other hears no more.
+ */
+void cn_group_outdate_snapshot(void);
+
 /** Takes another id. */
 void cn_group_recover(void);
 

@@ -372,6 +372,18 @@ static void strike_everywhere(uint64_t seed, enum fault fault, bool trims)
 	}
 }
 
+/** The backup is of the group's history, and the snapshot that was to replace it is not. */
+static void outdate_snapshot(uint64_t seed)
+{
+	begin(seed);
+	(void)run(CN_GROUP_IDLE, true, NEVER);
+	cn_group_write(2 * LOG_LEN / 1000);
+	cn_group_outdate_snapshot();
+	(void)run(CN_GROUP_IDLE, true, NEVER);
+	cn_assert(cn_group_n_losses() == 1 || world.violations->n != 0);
+	cn_simfs_close(world.disk);
+}
+
 static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	world.is_verbose = verbose;
@@ -381,6 +393,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	suffer(seed);
 	if (seed % 16 == 1) {
 		strike_everywhere(seed, (enum fault)(seed / 32 % N_FAULTS), seed / 16 % 2 == 0);
+	} else if (seed % 16 == 2) {
+		outdate_snapshot(seed);
 	}
 }
 

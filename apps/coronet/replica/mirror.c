@@ -199,16 +199,19 @@ static bool lose_source(struct mirror *m, struct source *s, cs_error_t err)
 	/* An unrelated group gives the same error, but says nothing about the own one's history. */
 	const bool is_other_history = err == CS_ERR_FAILED_OPERATION &&
 				      s->remote.protocol->refusal != CS_ERR_FAILED_OPERATION;
+	/* If the group has lost entries of the next copy, the current one may still be sound. */
+	const bool fetches_again =
+		err == CS_ERR_NO_SECTIONS || (is_other_history && s == &m->fresh);
 
 	(void)cn_replica_cmd_fail("%s%s", coronet_client_explain(s->remote.client),
-		err == CS_ERR_NO_SECTIONS ? " Fetching a new snapshot." : "");
+		fetches_again ? " Fetching a new snapshot." : "");
 	close_source(s);
 	if (s == &m->fresh) {
 		cn_mirror_drop_next(&m->dir);
 	} else if (is_other_history) {
 		return refuse_other_history(m);
 	}
-	return err == CS_ERR_NO_SECTIONS;
+	return fetches_again;
 }
 
 /** Takes what has arrived, up to about one batch, and syncs it. */
@@ -300,7 +303,8 @@ static enum continuity judge_continuity(struct mirror *m)
 
 /**
  * The current copy has followed the group into a later epoch meanwhile. If the two differ, the
- * group has lost the next copy's entries, and a refusal would end a sound mirror for good.
+ * group has lost the next copy's entries, and a refusal would end a sound mirror for good. A
+ * difference that stays is refused at the next attempt, since `fresh_epoch` has then caught up.
  */
 static bool next_is_outdated(const struct mirror *m)
 {
@@ -318,7 +322,8 @@ static bool take_over(struct mirror *m)
 	}
 	if (continuity == CONTINUITY_OTHER && next_is_outdated(m)) {
 		(void)cn_replica_cmd_fail(
-			"The group has lost writes of the snapshot. Fetching a new snapshot.");
+			"%s: the group has lost writes of the snapshot. Fetching a new snapshot.",
+			m->args->directory);
 		close_source(&m->fresh);
 		cn_mirror_drop_next(&m->dir);
 		return true;

@@ -31,6 +31,7 @@ static struct group {
 	enum cn_group_mood mood;
 	enum outdating outdating;
 	uint64_t fork; /**< the last index that the outdated snapshot shares with the new epoch */
+	bool tells_of_fork;
 	struct client {
 		struct cn_service_client protocol;
 		bool is_open;
@@ -100,8 +101,9 @@ void cn_group_lose(uint64_t n)
 	cn_group_elect();
 }
 
-void cn_group_outdate_snapshot(void)
+void cn_group_outdate_snapshot(bool is_told)
 {
+	group.tells_of_fork = is_told;
 	group.outdating = AWAITS_SNAPSHOT;
 }
 
@@ -247,7 +249,7 @@ static bool is_delayed(const struct client *c)
 	} else if (group.outdating == HAS_FORKED && logged == group.fork + 1) {
 		cn_group_trim(0);
 	}
-	return c == fresh ? group.outdating == HAS_FORKED
+	return c == fresh ? group.outdating == HAS_FORKED && !group.tells_of_fork
 			  : group.outdating == SENDS_SNAPSHOT && logged == group.fork;
 }
 

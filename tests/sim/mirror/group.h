@@ -40,9 +40,11 @@ void cn_group_lose(uint64_t n);
 
 /**
  * The group loses the last entries of the next snapshot that it sends beside a log. The log's
- * client gets the new epoch's first entry and is then trimmed away; the other hears no more.
+ * client gets the new epoch's first entry and is then trimmed away.
+ *
+ * @param is_told whether the snapshot's client learns of the loss, or hears no more
  */
-void cn_group_outdate_snapshot(void);
+void cn_group_outdate_snapshot(bool is_told);
 
 /** Takes another id. */
 void cn_group_recover(void);

@@ -378,7 +378,7 @@ static void outdate_snapshot(uint64_t seed)
 	begin(seed);
 	(void)run(CN_GROUP_IDLE, true, NEVER);
 	cn_group_write(2 * LOG_LEN / 1000);
-	cn_group_outdate_snapshot();
+	cn_group_outdate_snapshot(seed / 16 % 2 != 0);
 	(void)run(CN_GROUP_IDLE, true, NEVER);
 	cn_assert(cn_group_n_losses() == 1 || world.violations->n != 0);
 	cn_simfs_close(world.disk);

@@ -484,6 +484,12 @@ static uint64_t cap_of_holds(struct cn_durable *d)
 							: len;
 }
 
+/** For a snapshot's room a lower cap is tried first, since it spares those who need little. */
+static bool ends_holds(struct cn_durable *d)
+{
+	return d->log.full || (cn_durable_room_ends_holds(d) && cap_of_holds(d) >= d->log.cap);
+}
+
 static bool trim(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
@@ -497,7 +503,7 @@ static bool trim(struct cn_durable *d)
 			!CN_MUTANT(retention_misses_new_voter))) {
 		cn_durable_note_positions(d);
 	}
-	if (!log->full && !cn_durable_room_ends_holds(d)) {
+	if (!ends_holds(d)) {
 		const uint64_t by_peers = cn_durable_unneeded(d);
 
 		index = CN_MIN(index, CN_MIN(by_peers, cn_durable_unneeded_by_voters(d)));

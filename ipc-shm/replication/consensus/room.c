@@ -80,8 +80,8 @@ uint64_t cn_durable_room_for_others(const struct cn_durable *d)
 }
 
 /*
- * That limit does not count the log behind the snapshot, which may have grown long while the
- * snapshot was written. If the holds then stayed, that log would grow until no trim could help.
+ * The limit of the held log does not count the log behind the snapshot, which may have grown long
+ * while that was written. If the holds then stayed, the log would grow until no trim could help.
  */
 bool cn_durable_room_ends_holds(const struct cn_durable *d)
 {

@@ -44,7 +44,7 @@ bool cn_durable_room_is_short(const struct cn_durable *d);
 /** @return the most log before the snapshot that peers and followers may hold. @role owner */
 uint64_t cn_durable_room_for_others(const struct cn_durable *d);
 
-/** @return whether all that they hold must go, so that the next snapshot can fit. @role owner */
+/** @return whether the next snapshot needs the room of the log that others hold. @role owner */
 bool cn_durable_room_ends_holds(const struct cn_durable *d);
 
 /** @return whether the next append has to wait for a snapshot. @role owner */

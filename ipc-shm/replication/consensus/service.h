@@ -80,7 +80,7 @@ uint64_t cn_durable_n_open_calls(const struct cn_durable *d);
 bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation);
 
 /**
- * @param ret_clock the wall clock. While that is behind the log, the group's time stands still.
+ * @param ret_clock the trusted wall clock; the group's time stands still while the log is ahead
  * @return the time that an entry would get now
  * @role owner
  */

@@ -125,17 +125,35 @@ static void the_log_for_a_peer_leaves_room(void **state)
 	assert_in_range(cn_durable_hold_limit(a->d), 1, STATE_LEN / 2);
 }
 
-/** The held log is within its limit, but no snapshot fits beside it and the newer log. */
+/** A follower of A holds a log that is as long as the state, and that a snapshot has replaced. */
+static void begin_with_held_log(void)
+{
+	begin_with_large_state();
+	cn_durable_export_hold(a->d, a->d->log.snapshot.point.index);
+	for (const uint64_t n = a->n_snapshots; a->n_snapshots == n;) {
+		write_some(a, 1, 7000);
+	}
+}
+
+/** The disk shrinks, and with it the limit of the held log. That leaves the snapshot room. */
+static void a_held_log_is_shortened_before_it_is_released(void **state)
+{
+	(void)state;
+	begin_with_held_log();
+	cn_bed_run(CN_SEC(2));
+	cn_simfs_set_capacity(a->fs, a->d->log.disk_len + 7 * STATE_LEN / 8);
+	cn_bed_run(CN_SEC(2));
+	assert_true(cn_durable_room_fits_snapshot(a->d));
+	assert_true(a->d->log.disk_len >= a->d->log.snapshot_len + cn_durable_hold_limit(a->d));
+}
+
+/** No snapshot fits beside the newer log, even when the held one has been cut to its limit. */
 static void a_held_log_gives_way_to_a_snapshot(void **state)
 {
 	uint64_t n_taken;
 
 	(void)state;
-	begin_with_large_state();
-	cn_durable_export_hold(a->d, a->d->log.snapshot.point.index);
-	for (n_taken = a->n_snapshots; a->n_snapshots == n_taken;) {
-		write_some(a, 1, 7000);
-	}
+	begin_with_held_log();
 	while (cn_durable_applied_log_len(a->d) < STATE_LEN - STATE_LEN / 8) {
 		write_some(a, 1, 7000);
 	}
@@ -322,6 +340,7 @@ int main(int argc, char **argv)
 		TEST(a_new_voter_counts_at_the_next_trim),
 		TEST(a_small_disk_gets_its_snapshot_early),
 		TEST(the_log_for_a_peer_leaves_room),
+		TEST(a_held_log_is_shortened_before_it_is_released),
 		TEST(a_held_log_gives_way_to_a_snapshot),
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(no_room_is_held_for_a_snapshot_that_cannot_fit),

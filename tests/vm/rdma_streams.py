@@ -91,22 +91,23 @@ def write(writer, count, size=WRITE, window=2):
 def flood(r):
     """A member of node 1 offers far more than the link carries, without a stream's window. A peer
     that falls a whole queue behind the other loses datagrams, so that it holds up nobody. The other
-    must get them all, and none may be missing that the sender has not counted as dropped."""
+    must get them all, and none may be missing that was not counted: by the sender, or by the peer
+    if it has waited in the connection until its AES-GCM key was withdrawn."""
     def got():
         return [int(m.ask("status", r" wrong=0 .* d1=(\d+) ")[1]) for m in members[1:]]
 
     def dropped():
-        return r.counter(1, "core.direct_tx_dropped") - dropped_before
+        return r.counter(1, "core.direct_tx_dropped") + r.total("rdma.rx_drop_session", NODES[1:])
 
     argv = [os.path.join(r.build, "tests", "integration", "layer_member"), "datagrams"]
     members = [durable_book.Program(r, f"{i}-flood", argv, r.env(i)) for i in NODES]
     members[0].ask("status", f"members={len(NODES)} ", repeat=True)
     waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
-    dropped_before = r.counter(1, "core.direct_tx_dropped")
+    before = dropped()
     members[0].ask("direct 200 0", "members=")
-    while max(counts := got()) != 200 or sum(counts) + dropped() < 400:
-        r.expect(time.monotonic() < deadline,
-                 f"the peers have got {counts} of 200 datagrams, and {dropped()} were dropped")
+    while max(counts := got()) != 200 or sum(counts) + dropped() - before < 400:
+        r.expect(time.monotonic() < deadline, f"the peers have got {counts} of 200 datagrams, "
+                                              f"and {dropped() - before} were dropped")
     r.expect(r.counter(1, "core.direct_tx_waits") > waits, "the link was never full")
     durable_book.kill_all(members)
 

@@ -28,9 +28,7 @@ void cn_server_fire_timers(struct cn_server *s)
 	time_ns = cn_durable_group_time(s->replica, &clock);
 	if (time_ns < due) {
 		/* A wait by a time that stands still would be repeated, in a busy loop if short. */
-		const cn_ns wait = due - (CN_MUTANT(service_timer_spins) ? time_ns : clock);
-
-		(void)cn_server_reached(s, s->now + cn_ns_min(wait, s->host.limits.sweep));
+		(void)cn_server_reached(s, s->now + cn_ns_min(due - clock, s->host.limits.sweep));
 		return;
 	}
 	s->timers_due_at = cn_ns_min(s->timers_due_at, s->now);

@@ -268,12 +268,13 @@ def key_in_a_loop(ours):
             raise vsrun.Failed(f"{lines} lines for 40 values")
 
 
-# A name server on the node's own address that says every address 3 s after the question: a
-# daemon that stalls at its limit of 2 s must still wake before the answer.
-SLOW = """import socket, threading
+# A name server on the node's own address. It holds each query for an IPv4 address and answers on
+# SIGUSR1: after a fixed delay, its answers would race with the daemon's limit of 2 s.
+SLOW = """import signal, socket
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-s.settimeout(600)
+s.settimeout(120)
 s.bind(("127.0.0.1", 53))
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})
 print("ready", flush=True)
 while True:
     q, who = s.recvfrom(4096)
@@ -283,14 +284,16 @@ while True:
     if wanted:
         print(q[12:end], flush=True)
         a += b"\\xc0\\x0c\\0\\1\\0\\1\\0\\0\\0\\1\\0\\4" + bytes([10, 77, 0, 9])
-    threading.Timer(3 if wanted else 0, s.sendto, (a, who)).start()
+        if not signal.sigtimedwait({signal.SIGUSR1}, 120):
+            break
+    s.sendto(a, who)
 """
 
 
 def resolver_slow(ours):
     """While the names of a file are asked for, the daemon goes on. A file with a new name is
-    refused after 2 s; the answer that comes later serves the next reload."""
-    for path, text in (("/etc/resolv.conf", "nameserver 127.0.0.1\n"),
+    refused after 2 s; the answer that comes later serves the next reloads."""
+    for path, text in (("/etc/resolv.conf", "nameserver 127.0.0.1\noptions timeout:30\n"),
                        ("/etc/nsswitch.conf", "hosts: files dns\n")):
         own = os.path.join(isolate.directory(), os.path.basename(path))
         with open(own, "w", encoding="utf-8") as f:
@@ -301,22 +304,28 @@ def resolver_slow(ours):
         server.stdout.readline()
         r.edit(lambda t: t.replace("nodelist {\n", "nodelist {\n\tnode {\n\t\tnodeid: 9\n"
                                    "\t\tring0_addr: new.test\n\t}\n"))
-        took = []
-        for taken in (False, True, True):
-            p = r.popen(1, [CTL, "-R"])
-            if "test" not in server.stdout.readline():
-                raise vsrun.Failed("the name server has ended")
-            begin = time.monotonic()
-            r.run(1, "corosync-cmapctl", "-g", "totem.token")
-            took.append(time.monotonic() - begin)
-            out, _ = p.communicate(timeout=PATIENCE)
-            if (p.returncode == 0) != taken:
-                raise vsrun.Failed(f"reload {len(took)} with a name that is slow: {out}")
+        first = r.popen(1, [CTL, "-R"])
+        if "test" not in server.stdout.readline():
+            raise vsrun.Failed("the name server got no query")
+        begin = time.monotonic()
+        status, out = r.run(1, "corosync-cmapctl", "-g", "totem.token")
+        took = time.monotonic() - begin
+        if status != 0:
+            raise vsrun.Failed(f"no key is read while a query is open: {out}")
+        out, _ = first.communicate(timeout=PATIENCE)
+        if first.returncode == 0:
+            raise vsrun.Failed(f"a reload succeeds with a name that has no address yet: {out}")
+        r.cluster.wait_log(1, "Name resolution for .* timed out")
+        # No later query is answered, so only this answer can give the address.
+        server.send_signal(signal.SIGUSR1)
+        for _ in range(2):
+            status, out = r.ctl(1, "-R")
+            if status != 0:
+                raise vsrun.Failed(f"a reload fails after the late answer: {out}")
         server.kill()
         server.wait()
-        r.cluster.wait_log(1, "Name resolution for .* timed out")
         r.cluster.wait_log(1, r"Node 9 \(10\.77\.0\.9\) was added to the nodelist")
-        return f"a key is read in {min(took) * 1000:.0f} ms meanwhile"
+        return f"a key is read in {took * 1000:.0f} ms meanwhile"
 
 
 # Only among the long forms: nothing but the transport differs.

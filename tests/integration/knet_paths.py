@@ -22,7 +22,10 @@ class Run(vsrun.Run):
         self.rings = []
 
     def begin(self):
-        self.up()
+        self.cluster.start()
+        for i, ring in self.wait().items():
+            # The line may follow the event, and would then count as that of a later ring.
+            self.cluster.wait_log(i, rf"\({ring['rep']:x}\.{ring['seq']:x}\) was formed")
         for i in self.nodes:
             self.client(i, "--rate", 500, "--max", 4000)
         self.joined()

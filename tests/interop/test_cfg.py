@@ -318,10 +318,10 @@ def resolver_slow(ours):
         r.cluster.wait_log(1, "Name resolution for .* timed out")
         # No later query is answered, so only this answer can give the address.
         server.send_signal(signal.SIGUSR1)
-        for _ in range(2):
-            status, out = r.ctl(1, "-R")
-            if status != 0:
-                raise vsrun.Failed(f"a reload fails after the late answer: {out}")
+        until("a reload that uses the late answer", lambda: r.ctl(1, "-R")[0] == 0)
+        status, out = r.ctl(1, "-R")
+        if status != 0:
+            raise vsrun.Failed(f"the address is forgotten after one reload: {out}")
         server.kill()
         server.wait()
         r.cluster.wait_log(1, r"Node 9 \(10\.77\.0\.9\) was added to the nodelist")

@@ -75,7 +75,8 @@ def fragments(args):
                    seed=args.seed, kind=kinds, transport="udpu", family=6) as run:
         run.up()
         all_send(run, COUNT[args.full] // 4)
-        cut, joined = (run.figures(1)[f"dpdk.0.{name}"] for name in ("tx_fragmented", "rx_joined"))
+        figures = run.fresh_figures(1)
+        cut, joined = figures["dpdk.0.tx_fragmented"], figures["dpdk.0.rx_joined"]
         if not cut or not joined:
             raise vsrun.Failed(f"packets sent in fragments: {cut}, put together: {joined}")
         check_logs(run, "rcc")

@@ -112,12 +112,20 @@ class _Attempt:
     def has_failed(self):
         return self.error is not None and not isinstance(self.error, NotRun)
 
+    def is_unsafe(self):
+        return Unsafe.count != self._n_unsafe
+
+    def cause(self):
+        """Its failure in one line."""
+        text = " / ".join(str(self.error).splitlines()[:3]) or repr(self.error)
+        return "unsafe: " * self.is_unsafe() + text[:400]
+
     def injected(self):
         return self.injected_elsewhere + (self.injector.since(0) if self.injector else [])
 
     def excuse(self):
         """The stalls beside which the part has failed, in words; None if it may not be repeated."""
-        if not self.has_failed() or Unsafe.count != self._n_unsafe:
+        if not self.has_failed() or self.is_unsafe():
             return None
         if measured := self.measured_elsewhere + self.meter.since(self.started, STALL_S):
             return f"a stall of the host of {max(measured):.2f} s"
@@ -152,7 +160,7 @@ class _Parts:
             self.ran.append(name)
             self.spared += [f"{name}: {attempt.spared}"] if attempt.spared else []
             if attempt.error:
-                self.failed[name] = attempt.error
+                self.failed[name] = attempt.cause()
         if attempt.has_failed() and isolate.MARK in os.environ:
             failed_files.keep(isolate.directory(), name + (" before its repeat" if excuse else ""))
         if self.after:
@@ -164,16 +172,14 @@ class _Parts:
             self._try(name, part, True)
 
     def summary(self):
-        """Prints it, and returns the exit status. tests/run reads the lines `repeated:`."""
+        """Prints it, and returns the exit status. tests/run reads these lines."""
         for line in self.spared:
             print(f"about pauses, so not stalled: {line}")
         for name in self.repeated:
             print(f"repeated: {name}")
         # A report quotes only the end of the output, from which later parts would push a failure.
-        for name, error in self.failed.items():
-            if name != self.ran[-1]:
-                cause = " / ".join(str(error).splitlines()[:3]) or repr(error)
-                print(f"again:  {name}: {cause:.400}")
+        for name, cause in self.failed.items():
+            print(f"again:  {name}: {cause}")
         print(f"ran {len(self.ran)} parts"
               + (f" beside {self.n_injected} injected stalls" if self.n_injected else "")
               + f": {', '.join(self.ran)}"

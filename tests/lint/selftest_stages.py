@@ -31,7 +31,8 @@ test) log=$3/meson-logs/$6.json
     for name; do
         echo "$name 7" >>out/started
         [ -e "out/$name" ] && result=FAIL || result=OK
-        echo "{\"name\": \"$name\", \"result\": \"$result\", \"duration\": 0}" >>"$log"
+        echo "{\"name\": \"$name\", \"result\": \"$result\", \"duration\": 0," \
+            "\"command\": [\"$name\"], \"returncode\": 0}" >>"$log"
     done;;
 esac"""
 # The real stages, with only the suites that have a stand-in. The clock jumps once out/late exists.
@@ -55,6 +56,7 @@ class Clone:
         for name in (".ci", "tests/runner"):
             shutil.copytree(ROOT / name, self.root / name)
         shutil.copy(ROOT / "tests/run", self.root / "tests")
+        (self.root / "tests/known_failures.txt").touch()
         with open(self.root / "tests/runner/suites.py", "a", encoding="utf-8") as f:
             f.write(SMALLER)
         for name, body in {"bin/apt-get": "", "bin/ninja": "[ ! -e out/ninja ]", "bin/meson": MESON,

@@ -3,7 +3,8 @@
 report. docs/internals/testing.md describes the suites and how to add a test.
 
 The exit status is 0 if nothing failed. With --full, or with CI=true in the environment, a check
-that could not run also makes it 1. One that --deadline leaves out neither passes nor fails.
+that could not run also makes it 1. One that --deadline leaves out neither passes nor fails, nor
+does one with only the failures that tests/known_failures.txt lists.
 """
 
 import argparse
@@ -20,7 +21,7 @@ import history
 import quick
 import suites
 from builds import ROOT
-from report import FAILED, NOT_RUN, PASSED, PASSED_BEFORE, Report
+from report import FAILED, KNOWN, NOT_RUN, PASSED, PASSED_BEFORE, Report
 from session import Session
 
 OTHER_TIERS = ("tests/run is the default tier, --quick less, --ci all that CI runs, --full the "
@@ -154,10 +155,12 @@ def run(args, title, selected, report):
     write_rest(args, report, earlier)
     passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
     strict = args.full or os.environ.get("CI") == "true"
+    if n_known := report.count(KNOWN):
+        report.write(f"Checks with known failures, which count as neither: {n_known}")
     if not_run and strict:
         report.write("What did not run counts as a failure of this run.")
     report.write(f"{passed} passed, {failed} failed" + (f", {not_run} skipped" if not_run else ""))
-    is_empty = not (passed or report.count(PASSED_BEFORE))
+    is_empty = not (passed or n_known or report.count(PASSED_BEFORE))
     return 1 if failed or (not_run and strict) or is_empty else 0
 
 

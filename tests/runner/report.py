@@ -7,6 +7,8 @@ import re
 import threading
 
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
+# Only what tests/known_failures.txt lists has failed.
+KNOWN = "known"
 # Not begun: the deadline had come, or the check has passed in an earlier run. Neither is counted.
 LEFT_OUT, PASSED_BEFORE = "left out", "passed before"
 SHOWN_LINES = 40
@@ -18,7 +20,7 @@ PIECE_MAX = 3600
 
 @dataclasses.dataclass
 class Result:
-    """One check. `text` is its output or, if it could not run, the reason."""
+    """One check. `text` is its output; if it could not run, the last line is the reason."""
 
     suite: str
     build: str
@@ -27,9 +29,9 @@ class Result:
     seconds: float = 0.0
     text: str = ""
 
-    def __post_init__(self):
-        if self.state == NOT_RUN:
-            self.text = (self.text.strip().splitlines() or ["no reason given"])[-1]
+    def reason(self):
+        """Why it could not run."""
+        return (self.text.strip().splitlines() or ["no reason given"])[-1]
 
     def repeats(self):
         """The parts that checks.run_parts() has run once more, after a failure beside a stall."""
@@ -66,7 +68,7 @@ class Report:
         """Records a result, and prints it at once if it failed or could not run."""
         self.results.append(result)
         if result.state in (FAILED, NOT_RUN):
-            self.write(result.describe(SHOWN_LINES))
+            self.write(result.describe(SHOWN_LINES if result.state == FAILED else 1))
 
     def add_cpu(self, row, seconds):
         """Records CPU time of a command, or of all meson tests of a suite."""
@@ -90,14 +92,15 @@ class Report:
         groups = {}
         for r in sorted(self.results, key=lambda r: order.index(r.suite)):
             groups.setdefault((r.suite, r.build), []).append(r)
-        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>10}{:>8}{:>8}"
+        row = "{:<14}{:<16}{:>8}{:>8}{:>7}{:>9}{:>10}{:>8}{:>8}"
         self.write()
-        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, LEFT_OUT, "s", "CPU s"))
+        self.write(row.format("suite", "build", PASSED, FAILED, KNOWN, NOT_RUN, LEFT_OUT, "s",
+                              "CPU s"))
         for (suite, build), results in groups.items():
             n = collections.Counter(r.state for r in results)
             cpu = sum(s for key, s in self.cpu.items() if key[:2] == (suite, build))
-            self.write(row.format(suite, build, n[PASSED], n[FAILED], n[NOT_RUN], n[LEFT_OUT],
-                                  round(sum(r.seconds for r in results)), round(cpu)))
+            self.write(row.format(suite, build, n[PASSED], n[FAILED], n[KNOWN], n[NOT_RUN],
+                                  n[LEFT_OUT], round(sum(r.seconds for r in results)), round(cpu)))
         slowest = sorted(self.results, key=lambda r: -r.seconds)[:12]
         self.write("slowest: " + ", ".join(f"{r.suite}/{r.name} {r.seconds:.0f} s"
                                            for r in slowest))
@@ -110,7 +113,9 @@ class Report:
         for r in self.results:
             if r.seconds > PIECE_MAX:
                 self.write(f"TOO LONG {r.suite}/{r.build} {r.name}: over an hour, so split it")
+            for harm in re.findall(r"(?m)^known failure: (.*)", r.text):
+                self.write(f"KNOWN FAILURE {r.suite}/{r.build} {r.name}: {harm}")
             if r.state == FAILED:
                 self.write(r.quote(f"FAILED {r.suite}/{r.build} {r.name}", REPEATED_LINES))
             elif r.state == NOT_RUN:
-                self.write(f"NOT RUN {r.suite}/{r.build} {r.name}: {r.text}")
+                self.write(f"NOT RUN {r.suite}/{r.build} {r.name}: {r.reason()}")

@@ -20,6 +20,7 @@ import threading
 import time
 
 import builds
+import known
 from history import WHOLE
 from processes import NICE, NICE_SPARE, Processes
 from report import FAILED, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Result
@@ -75,6 +76,7 @@ class Session:
         self.report, self.out, self.jobs, self.full = report, out, jobs, full
         self.deadline, self.history, self.resume = deadline, history, resume
         self.built = {}  # name of a build: its path, or None if it failed
+        self.known = known.read()
         self._processes = Processes()
         self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
         self._spare = concurrent.futures.ThreadPoolExecutor(1)
@@ -207,7 +209,8 @@ class Session:
             with open(log, encoding="utf-8", errors="replace") as f:
                 rows = [json.loads(line) for line in f if line.strip()]
         for row in rows:
-            result = _meson_result(suite, build, row)
+            result = known.judge(self.known, _meson_result(suite, build, row), row["command"],
+                                 row["returncode"])
             self._add(result, f"{build.name}/{meson_suite}/{result.name}")
         if len(rows) < len(names):
             self.report.add(Result(suite, build.name,
@@ -251,10 +254,11 @@ class Session:
         with open(os.path.join(self.out, stem + ".log"), "w", encoding="utf-8") as f:
             f.write(output)
         state = {0: PASSED, SKIPPED: NOT_RUN}.get(status, FAILED)
-        if state == FAILED and os.path.isdir(kept):
-            output += f"its files are in {kept}\n"
         result = Result(suite, build.name, name, state, time.monotonic() - started, output)
-        if state == PASSED:
+        result = known.judge(self.known, result, command, status)
+        if result.state == FAILED and os.path.isdir(kept):
+            result.text = f"{result.text.rstrip()}\nits files are in {kept}"
+        if result.state == PASSED:
             self.report.write(result.describe() if self.full else result.describe().split("\n")[0],
                               terminal=False)
         self._add(result, key)

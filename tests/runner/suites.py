@@ -88,6 +88,16 @@ def run_sim(session):
     run_swarm(session, GCC, 100)
 
 
+def run_known_seeds(session):
+    """Each seed that is known to fail runs alone, because a sweep may not include it."""
+    deferred("swarm")(session)
+    for entry in session.known:
+        name = f"{entry.program}-{entry.case}"
+        if entry.is_seed() and (path := session.require("swarm", GCC, name)):
+            session.check("swarm", GCC, name, [os.path.join(path, "tests/sim", entry.program),
+                                               "--seed", entry.case], When.NOW_NICE)
+
+
 def run_shipped(session):
     """The packages have LTO and no per-packet assertions, unlike every other build under test.
     Without those assertions timers cannot be stretched, so that part of the replicas stays out."""
@@ -284,7 +294,7 @@ STAGES = ((
     Suite("vm", "ci", "RDMA over soft RoCE, and the limits of a process, in a QEMU guest",
           (*CLUSTER, "vm"), packages_full=("podman",)),
     Suite("swarm", "ci", "simulated clusters; with --full they must cover every fault", (),
-          deferred("swarm")),
+          run_known_seeds),
     Suite("mutants", "ci", "the simulator must find deliberate protocol faults"),
     Suite("fuzz", "ci", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),

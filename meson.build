@@ -25,10 +25,6 @@ endif
 if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
-if get_option('mutant') != '' and not import('fs').exists('has-wrong-code')
-  warning('The faults of tests/sim/wrong_code.txt are missing here; tests/sim/test_mutants.py ' +
-    'makes a build with all faults.')
-endif
 if get_option('mutant') == 'all'
   add_project_arguments('-DCN_MUTANT_AT_RUN_TIME=1', language: 'c')
 elif get_option('mutant') != ''

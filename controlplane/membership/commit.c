@@ -14,7 +14,6 @@
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -186,8 +185,7 @@ static bool is_superseded(const struct cn_memb *m)
 {
 	const struct cn_ring_id *ring = &m->in.commit.ring;
 
-	return ring->rep == m->ring_id.rep && ring->seq > m->ring_id.seq &&
-	       !CN_MUTANT(abandoned_commit_awaited);
+	return ring->rep == m->ring_id.rep && ring->seq > m->ring_id.seq;
 }
 
 enum cn_verdict cn_commit_second(struct cn_memb *m, const struct cn_memb_event *ev)

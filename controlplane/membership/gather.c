@@ -64,7 +64,7 @@ static void join_send_all(struct cn_memb *m)
 	cn_ns spacing = m->conf.join_ns / CN_JOIN_RATE;
 	cn_ns repaid_at = CN_MAX(m->joins_repaid_at, m->now) + spacing;
 
-	if (repaid_at > m->now + CN_JOIN_BURST * spacing && !CN_MUTANT(joins_unlimited)) {
+	if (repaid_at > m->now + CN_JOIN_BURST * spacing) {
 		m->send_at = repaid_at - CN_JOIN_BURST * spacing;
 		return;
 	}

@@ -7,7 +7,6 @@
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 /** Bytes ahead of the message: the headers of both rings, and the packet's. */
 #define HEADERS (2 * CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT)
@@ -15,13 +14,12 @@
 bool cn_open_offer_exists(const struct cn_memb *m)
 {
 	return m->old != NULL && m->old->offer.state == CN_OFFER_OPEN &&
-	       m->old->offer.seq == m->old->high_seq + 1 && !CN_MUTANT(open_offer_resent);
+	       m->old->offer.seq == m->old->high_seq + 1;
 }
 
 bool cn_open_offer_is_owed(const struct cn_memb *m)
 {
-	return cn_open_offer_exists(m) && cn_proc_set_has(&m->owed, m->conf.totem.me) &&
-	       !CN_MUTANT(owed_offer_resent);
+	return cn_open_offer_exists(m) && cn_proc_set_has(&m->owed, m->conf.totem.me);
 }
 
 bool cn_open_offer_is_refuted(const struct cn_memb *m, const struct cn_mcast_hdr *h)

@@ -9,7 +9,6 @@
 #include "dataplane/detector/heartbeat/heartbeat.h"
 #include "dataplane/detector/proposal.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 #include <string.h>
@@ -64,7 +63,7 @@ static void await_leases(struct cn_memb *m)
 {
 	cn_ns timeout = cn_proposed_consensus(m);
 
-	if (m->state == CN_STATE_GATHER && !CN_MUTANT(grantor_given_up)) {
+	if (m->state == CN_STATE_GATHER) {
 		m->consensus_at = CN_MAX(
 			m->consensus_at, cn_ns_min(m->now, m->gather_at + timeout) + timeout);
 	}
@@ -82,8 +81,7 @@ static void await_leases(struct cn_memb *m)
 static bool is_disputed(const struct cn_memb *m)
 {
 	cn_ns lately = m->conf.totem.token_ns + 2 * cn_proposed_join_interval(m);
-	bool from_member =
-		cn_proc_set_has(&m->memb, m->in.join.system_from) && !CN_MUTANT(joiner_believed);
+	bool from_member = cn_proc_set_has(&m->memb, m->in.join.system_from);
 	bool accuses = false;
 	bool spares = false;
 
@@ -98,7 +96,7 @@ static bool is_disputed(const struct cn_memb *m)
 			spares |= !cn_proc_set_has(&m->in.failed, id);
 		}
 	}
-	return accuses && spares && !CN_MUTANT(deaf_node_believed);
+	return accuses && spares;
 }
 
 /** For a JOIN with our proposal. The sender of a disputed one no longer counts as heard, so that we
@@ -144,13 +142,13 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 bool cn_proposed_is_overdue(const struct cn_memb *m)
 {
 	return m->by_proposal && m->now - m->r.entered_at > m->silence_ns &&
-	       !cn_proc_set_within(&m->chosen, &m->fresh) && !CN_MUTANT(recovery_unbounded);
+	       !cn_proc_set_within(&m->chosen, &m->fresh);
 }
 
 /** A JOIN to all also reaches the nodes outside the proposal. */
 static uint32_t scale_factor(const struct cn_memb *m)
 {
-	return m->by_proposal && !CN_MUTANT(joins_to_all) ? cn_scale_factor(m->watched.n) : 1;
+	return m->by_proposal ? cn_scale_factor(m->watched.n) : 1;
 }
 
 uint32_t cn_proposed_first_receiver(const struct cn_memb *m)
@@ -212,7 +210,7 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 
 enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event *ev)
 {
-	bool waits_anew = ev->proposal->n_awaited > m->n_awaited && !CN_MUTANT(waits_add_up);
+	bool waits_anew = ev->proposal->n_awaited > m->n_awaited;
 	enum cn_verdict v = cn_proposed_keep(m, ev);
 
 	/* The ordinary way leaves COMMIT only for a member's JOIN, since others may have gone on.

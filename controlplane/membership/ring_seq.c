@@ -7,7 +7,6 @@
 
 #include "controlplane/membership/memb_out.h"
 #include "rings/base/bits.h"
-#include "rings/base/mutant.h"
 
 #define HALF_BLOCK (CN_RING_SEQ_BLOCK / 2)
 
@@ -61,6 +60,5 @@ bool cn_ring_seq_usable(const struct cn_memb *m)
 		return true;
 	}
 	return m->disk_failed &&
-	       (m->ring_id.rep != m->conf.totem.me || seq == next_private(m, seq) ||
-		       CN_MUTANT(unstored_seq_used));
+	       (m->ring_id.rep != m->conf.totem.me || seq == next_private(m, seq));
 }

@@ -6,8 +6,6 @@
  */
 #include "dataplane/cpg/cpg_backpressure.h"
 
-#include "rings/base/mutant.h"
-
 /**
  * What a message costs. The long header counts even if a short one is sent: an event in the
  * reader's backlog has a header of up to that size, so empty messages must not be free.
@@ -110,10 +108,10 @@ bool cn_cpg_backpressure_admit(struct cn_cpg *e, struct cn_cpg_client *c, uint32
 	struct cn_cpg_group *g =
 		c->group != NULL ? c->group : cn_cpg_groups_find(&e->groups, &c->name);
 
-	if (g == NULL || (g->n_slow == 0 && !CN_MUTANT(holds_all_groups))) {
+	if (g == NULL || g->n_slow == 0) {
 		return true;
 	}
-	if (g->credit != 0 || CN_MUTANT(credit_ignored)) {
+	if (g->credit != 0) {
 		g->credit -= CN_MIN(g->credit, cost(len));
 		return true;
 	}
@@ -165,7 +163,7 @@ void cn_cpg_backpressure_remove(struct cn_cpg *e, struct cn_cpg_proc *p)
 	g->n_slow--;
 	e->n_slow--;
 	cn_cpg_note(e, CN_CPG_COPY_CAUGHT_UP, &g->name, p->node, p->pid);
-	if (g->n_ready == g->n_slow && !CN_MUTANT(held_forever)) {
+	if (g->n_ready == g->n_slow) {
 		begin_round(e, g);
 	}
 }

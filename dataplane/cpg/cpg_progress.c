@@ -3,7 +3,6 @@
 #include "dataplane/cpg/cpg_progress.h"
 
 #include "dataplane/cpg/cpg.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -199,8 +198,7 @@ static const struct cn_cpg_proc *send_record(
  */
 static void plan_early(struct cn_cpg *e, struct cn_cpg_client *c, cn_ns interval, cn_ns now)
 {
-	const bool is_early = interval != 0 && interval < CN_CPG_PROGRESS_REPEAT_MIN / 2 &&
-			      !CN_MUTANT(progress_hot_repeats_late);
+	const bool is_early = interval != 0 && interval < CN_CPG_PROGRESS_REPEAT_MIN / 2;
 
 	c->progress.early_interval = interval;
 	c->progress.early_at = is_early ? now + interval : CN_NEVER;
@@ -216,9 +214,7 @@ static void repeat_early(struct cn_cpg *e, struct cn_cpg_client *c, cn_ns now)
 		return;
 	}
 	transmit(e, p, p->group->n_in_a_row < CN_CPG_PROGRESS_SOLE);
-	if (!CN_MUTANT(progress_early_unslowed)) {
-		c->progress.early_interval *= 2;
-	}
+	c->progress.early_interval *= 2;
 	plan_early(e, c, c->progress.early_interval, now);
 }
 

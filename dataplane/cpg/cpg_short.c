@@ -5,7 +5,6 @@
 #include "dataplane/cpg/cpg.h"
 #include "dataplane/cpg/cpg_backpressure.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 _Static_assert(CN_SHORT_PART_MAX == CN_CPG_PART_LAST, "parts are those of the long header");
 _Static_assert(CN_SHORT_FN_MCAST == CN_CPG_FN_MCAST, "both forms have one counter");
@@ -68,9 +67,7 @@ static void start(void *env)
 			cn_list_add_tail(&groups, &g->touched);
 		}
 	}
-	if (!CN_MUTANT(numbers_unsorted)) {
-		cn_cpg_groups_sort(&groups, cn_cpg_groups_by_name);
-	}
+	cn_cpg_groups_sort(&groups, cn_cpg_groups_by_name);
 	while (!cn_list_empty(&groups)) {
 		struct cn_cpg_group *g = CN_CONTAINER_OF(groups.next, struct cn_cpg_group, touched);
 		cn_list_del(&g->touched);
@@ -111,8 +108,7 @@ void cn_cpg_short_stop_sending(struct cn_cpg *e)
 		struct cn_short_msg m;
 		c->number = 0;
 		/* Also a message that has been sent: its header is never looked at again. */
-		if (cn_short_decode(c->head, c->out.head_len, false, &m) == CN_OK &&
-			!CN_MUTANT(short_header_kept)) {
+		if (cn_short_decode(c->head, c->out.head_len, false, &m) == CN_OK) {
 			cn_cpg_clients_long_header(
 				e, c, m.part, m.part != 0 ? m.msg_len : c->out.body_len);
 		}

@@ -4,7 +4,6 @@
  */
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 static void check_self(const struct cn_detector *d)
 {
@@ -24,7 +23,7 @@ static void check_self(const struct cn_detector *d)
 	cn_assert((d->claimed_at != 0) == cn_heartbeat_claims_quorum(&me->head));
 	cn_assert((d->ping == CN_PING_TIMED_OUT) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_HUNG));
-	cn_assert(alone || CN_MUTANT(one_way_suffices) ||
+	cn_assert(alone ||
 		  !cn_detector_announces(d, d->me, CN_HEARTBEAT_WITHDRAWN | CN_HEARTBEAT_HUNG));
 }
 
@@ -42,7 +41,7 @@ static void check_peer(const struct cn_detector *d, uint32_t idx)
 	cn_assert(!known || (node->kind == CN_KIND_WATCHED && node->head.incarnation != 0));
 	cn_assert(!heard || known);
 	cn_assert(node->member || !cn_node_set_has(&d->indirect, idx));
-	cn_assert(CN_MUTANT(one_way_suffices) || ((!accepted || heard) && (!chosen || accepted)));
+	cn_assert((!accepted || heard) && (!chosen || accepted));
 	cn_assert(chosen == cn_node_set_has(&d->choice, idx));
 	cn_assert(!node->member || node->hold_down.failed ||
 		  !cn_detector_says(d, d->me, idx, CN_PATH_HELD));

@@ -14,7 +14,6 @@
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 #include <string.h>
@@ -259,7 +258,7 @@ void cn_detector_ring(
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
 		/* A smaller ring can form before it is agreed; the old agreement ends then. */
-		node->agreed &= node->member || node->chosen || CN_MUTANT(agreement_outlasts_ring);
+		node->agreed &= node->member || node->chosen;
 		d->lacks_proposed |= node->chosen && !node->member;
 		if (node->member && node->head.incarnation != 0) {
 			node->end = CN_END_NONE;

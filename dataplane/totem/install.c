@@ -10,7 +10,6 @@
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
-#include "rings/base/mutant.h"
 
 /** Delivers one old frame. */
 static void old_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
@@ -23,7 +22,7 @@ static void old_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
  * have another one for an open offer's number, so it waits for the transitional configuration. */
 static bool is_open_offer(const struct cn_frame *f)
 {
-	return cn_packet_is_open_offer(f->data, f->len) && !CN_MUTANT(open_offer_regular);
+	return cn_packet_is_open_offer(f->data, f->len);
 }
 
 /** Old frames up to the first hole, or the first SAFE one that may be missing somewhere. */

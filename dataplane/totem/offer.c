@@ -7,7 +7,6 @@
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -30,7 +29,7 @@ bool cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
 {
 	struct cn_offer *offer = &t->ring->offer;
 	const struct cn_out *out = t->ops->next(t->env, CN_OUT_NORMAL);
-	bool invited = offer->state == CN_OFFER_INVITED || CN_MUTANT(offer_uninvited);
+	bool invited = offer->state == CN_OFFER_INVITED;
 
 	if (!invited || !is_up_to_date(t) || out == NULL || !qualifies(t, out)) {
 		return false;
@@ -57,9 +56,8 @@ static bool may_accept(const struct cn_totem *t, const struct cn_park_packet *m,
 {
 	const struct cn_park *p = &t->park;
 
-	return (m->seq == p->seq || CN_MUTANT(offer_any_number)) && is_up_to_date(t) &&
-	       (m->flags & CN_PARK_WANT) != 0 && p->n_wants == 1 && t->ring->cbl == 0 &&
-	       cn_park_may_number_for_others(t, now);
+	return m->seq == p->seq && is_up_to_date(t) && (m->flags & CN_PARK_WANT) != 0 &&
+	       p->n_wants == 1 && t->ring->cbl == 0 && cn_park_may_number_for_others(t, now);
 }
 
 void cn_offer_receive(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)

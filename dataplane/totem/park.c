@@ -12,7 +12,6 @@
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/token_stats.h"
-#include "rings/base/mutant.h"
 
 /** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u
@@ -425,7 +424,7 @@ void cn_park_check(const struct cn_totem *t)
 	cn_assert((p->open.at != 0) == (p->open_retry.at != 0) && p->open.at <= p->last.at);
 	cn_assert(p->acked_at <= p->lease_from && p->held_ask_at <= p->last.at);
 	cn_assert(!p->ack.due || p->ack.to != 0);
-	if (p->state == CN_PARK_HERE && !CN_MUTANT(handover_keeps_token)) {
+	if (p->state == CN_PARK_HERE) {
 		cn_assert(p->want_retry.at == 0 && p->handover_retry.at == 0);
 	}
 }

@@ -10,7 +10,6 @@
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
-#include "rings/base/mutant.h"
 
 /** Turns with the same member after which the token leaves with our message, unasked. */
 #define TURNS_TO_PREDICT 2u
@@ -95,8 +94,7 @@ static struct cn_frame *carrier(const struct cn_totem *t)
 {
 	struct cn_frame *f;
 
-	if (t->unsent == 0 || ((t->ring->limits.features & CN_FEATURE_FRAME_HANDOVER) == 0 &&
-				      !CN_MUTANT(trailer_unannounced))) {
+	if (t->unsent == 0 || (t->ring->limits.features & CN_FEATURE_FRAME_HANDOVER) == 0) {
 		return NULL;
 	}
 	f = cn_window_get(&t->ring->win, t->park.seq);
@@ -182,8 +180,7 @@ void cn_park_wanted_again(struct cn_totem *t, uint32_t node, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 
-	if (p->handover_retry.at != 0 && p->handover.target == node &&
-		!CN_MUTANT(lost_handover_waits)) {
+	if (p->handover_retry.at != 0 && p->handover.target == node) {
 		p->handover_retry.at = now;
 	}
 }
@@ -195,7 +192,7 @@ void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
 
 	cn_park_packet_send(t, &p->handover);
 	if (t->relays && p->handover_retry.count >= RETRIES_TO_RELAY &&
-		p->handover.target != t->ring->next && !CN_MUTANT(handover_not_relayed)) {
+		p->handover.target != t->ring->next) {
 		cn_park_relay(t, &p->handover, p->handover.target, now);
 	}
 	cn_park_retry_arm(t, &p->handover_retry, now);
@@ -208,12 +205,12 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 	struct cn_park *p = &t->park;
 
 	if (m->target != r->me || p->state == CN_PARK_HERE ||
-		(cn_seq_lte(m->token_seq, r->token_seq) && !CN_MUTANT(handover_twice))) {
+		cn_seq_lte(m->token_seq, r->token_seq)) {
 		/* Tells its sender that the token has arrived. */
 		cn_park_ack_owe(t, m->nodeid, now);
 		return;
 	}
-	if (cn_offer_awaits_frame(t, m) && !CN_MUTANT(token_before_offer)) {
+	if (cn_offer_awaits_frame(t, m)) {
 		cn_park_ack_owe(t, m->nodeid, now); /* asks for that frame */
 		return;
 	}

@@ -13,7 +13,6 @@
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -147,23 +146,21 @@ static bool is_round_overdue(const struct cn_totem *t, cn_ns now)
 
 bool cn_park_may_number_for_others(const struct cn_totem *t, cn_ns now)
 {
-	return (covers(t, t->park.lease_from, now) || CN_MUTANT(offer_without_lease)) &&
-	       room(t) != 0 && !is_round_overdue(t, now) && !cn_park_objects(t, now);
+	return covers(t, t->park.lease_from, now) && room(t) != 0 && !is_round_overdue(t, now) &&
+	       !cn_park_objects(t, now);
 }
 
 /** Numbers what window and lease allow; cn_send_unsent() sends it. @return frames numbered */
 static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
-	bool leased = t->ring->n_members == 1 || covers(t, p->lease_from, now) ||
-		      CN_MUTANT(lease_ignored);
+	bool leased = t->ring->n_members == 1 || covers(t, p->lease_from, now);
 	uint32_t n;
 
 	if (!may_send(t) || (!leased && !covers(t, p->lease_from, p->marked_at))) {
 		return 0;
 	}
-	n = cn_send_parked(t, &p->seq, burst_of(t),
-		leased || CN_MUTANT(marks_ignored) ? CN_OUT_NORMAL : CN_OUT_MARKED);
+	n = cn_send_parked(t, &p->seq, burst_of(t), leased ? CN_OUT_NORMAL : CN_OUT_MARKED);
 	if (n != 0) {
 		stamp_frames(t, n, now);
 	}
@@ -173,7 +170,7 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 /** Alone, a holder needs no lease. */
 static bool keeps_lease(const struct cn_totem *t)
 {
-	return cn_instance_is_hot(t) && t->ring->n_members > 1 && !CN_MUTANT(hot_lease_lapses);
+	return cn_instance_is_hot(t) && t->ring->n_members > 1;
 }
 
 /**
@@ -198,7 +195,7 @@ static cn_ns next_round(const struct cn_totem *t)
 	cn_ns at = p->asked_at + t->keepalive_ns;
 	bool settled = t->ring->stable == p->seq && p->acked_at >= p->safe_stable_at;
 
-	if (!settled && !CN_MUTANT(tail_unasked)) {
+	if (!settled) {
 		at = cn_ns_min(at, CN_MAX(p->last.at, p->lease_from) + t->lease_ns);
 	}
 	return keeps_lease(t) ? cn_ns_min(at, next_hot_round(t)) : at;

@@ -6,7 +6,6 @@
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token_stats.h"
-#include "rings/base/mutant.h"
 
 void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now,
 	struct cn_park_packet *ret)
@@ -109,7 +108,7 @@ static void list_missing(struct cn_totem *t, struct cn_park_packet *m)
 static void repeat_if_partial(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park_retry *retry = &t->park.ack.retry;
-	bool repeats = t->park.ack.partial && cn_instance_is_hot(t) && !CN_MUTANT(request_once);
+	bool repeats = t->park.ack.partial && cn_instance_is_hot(t);
 
 	if (!repeats || !cn_park_retry_due(retry, now)) {
 		retry->at = 0; /* only the timer's own copies back off */

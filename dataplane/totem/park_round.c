@@ -8,7 +8,6 @@
 #include "dataplane/totem/park.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
-#include "rings/base/mutant.h"
 
 /** A window with at most so many frames, and at most 1/UNRELEASED_SHARE full, keeps stable ones
  * until the next cn_park_release(). */

@@ -9,7 +9,6 @@
  * @source RFC 6298, section 2
  */
 #include "dataplane/totem/park_parts.h"
-#include "rings/base/mutant.h"
 
 /** Shortest retransmit timeout of an ordinary ring, and the most times that a timeout doubles. */
 #define RETRY_MIN   CN_US(50)
@@ -32,8 +31,7 @@ static cn_ns measured_timeout(const struct cn_totem *t)
 
 cn_ns cn_park_timeout(const struct cn_totem *t)
 {
-	return cn_instance_is_hot(t) && !CN_MUTANT(hot_timers_unmeasured) ? measured_timeout(t)
-									  : ordinary_timeout(t);
+	return cn_instance_is_hot(t) ? measured_timeout(t) : ordinary_timeout(t);
 }
 
 cn_ns cn_totem_hot_timeout(const struct cn_totem *t)
@@ -72,7 +70,7 @@ void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn
 {
 	cn_ns wait;
 
-	retry->count = retry->at != 0 && !CN_MUTANT(retry_without_backoff) ? retry->count + 1 : 0;
+	retry->count = retry->at != 0 ? retry->count + 1 : 0;
 	wait = cn_park_timeout(t) << CN_MIN(retry->count, BACKOFF_MAX);
 	retry->at = now + cn_ns_min(wait, t->conf.retransmit_ns / 2 + 1);
 }

@@ -27,7 +27,7 @@ static bool listed(const struct cn_token *tok, const struct cn_ring *r, uint32_t
 static bool may_be_listed_anew(const struct cn_totem *t, const struct cn_token *tok)
 {
 	return (t->sync_active || t->conf.recovery) && tok->fcc != 0 &&
-	       tok->seq == t->ring->sent_seq && !CN_MUTANT(shared_loss_is_hole);
+	       tok->seq == t->ring->sent_seq;
 }
 
 bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok)

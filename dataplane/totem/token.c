@@ -99,8 +99,7 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
  * that a pause or an outage, in which no token moves, leaves the node those that remain. */
 static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 {
-	const bool has_rotated = t->ring->aru_count - t->conf.fail_recv > STAY_ROTATIONS ||
-				 CN_MUTANT(pause_uses_up_stay);
+	const bool has_rotated = t->ring->aru_count - t->conf.fail_recv > STAY_ROTATIONS;
 
 	if (t->stay_ns == 0 || (has_rotated && now - t->aru_still_at >= t->stay_ns)) {
 		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);

@@ -8,7 +8,6 @@
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 #include <string.h>
@@ -111,8 +110,7 @@ static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 	if (now < t->lossy_until) {
 		return REPEAT_EARLY;
 	}
-	return is_large(t) && !CN_MUTANT(lost_token_waits) ? t->ring->n_members * REPEAT_PER_MEMBER
-							   : t->conf.retransmit_ns;
+	return is_large(t) ? t->ring->n_members * REPEAT_PER_MEMBER : t->conf.retransmit_ns;
 }
 
 /** Will the stored token come back without being held by the representative? */
@@ -120,16 +118,15 @@ static bool is_busy(const struct cn_totem *t)
 {
 	const struct cn_ring *r = t->ring;
 
-	return r->seq_unchanged < t->conf.seqno_unchanged || r->sent_seq != r->last_seq ||
-	       CN_MUTANT(idle_token_repeated);
+	return r->seq_unchanged < t->conf.seqno_unchanged || r->sent_seq != r->last_seq;
 }
 
 /** The retransmit timeout of a busy ring; CN_NEVER until a rotation has been measured. */
 static cn_ns measured_wait(const struct cn_totem *t)
 {
-	bool polls = cn_instance_is_hot(t) && !CN_MUTANT(hot_token_waits);
+	bool polls = cn_instance_is_hot(t);
 
-	if (t->rotation.estimate_ns == 0 || CN_MUTANT(rotation_unmeasured)) {
+	if (t->rotation.estimate_ns == 0) {
 		return CN_NEVER;
 	}
 	return CN_MAX(2 * t->rotation.estimate_ns, polls ? t->conf.hot_ns : REPEAT_MIN);
@@ -204,8 +201,7 @@ void cn_token_repeat(struct cn_totem *t, cn_ns now)
 		return;
 	}
 	/* A frame that was numbered after our token shows that the token has arrived. */
-	if (early && r->limits.features != 0 && cn_seq_lt(r->sent_seq, r->high_seq) &&
-		!CN_MUTANT(arrived_token_repeated)) {
+	if (early && r->limits.features != 0 && cn_seq_lt(r->sent_seq, r->high_seq)) {
 		r->retransmit_wait = t->conf.retransmit_ns;
 		return;
 	}

@@ -219,7 +219,7 @@ static enum cn_verdict on_mcast(
 			       ? CN_DROP_STALE
 			       : hand_over(t, f, CN_DOWN_FOREIGN_MCAST, h.system_from);
 	}
-	if (CN_UNLIKELY(!can_unpack(t, f, &h)) && !CN_MUTANT(malformed_received)) {
+	if (CN_UNLIKELY(!can_unpack(t, f, &h))) {
 		return CN_DROP_PACK;
 	}
 	t->stats.mcast_rx++;

@@ -10,7 +10,6 @@
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/wire_layout.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -353,8 +352,7 @@ bool cn_pack_receive_inner(
 	uint32_t len = cn_pack_wire_one_piece(f, CN_WIRE_MCAST_LEN, false);
 	const uint8_t *packet = f->data + CN_WIRE_MCAST_LEN;
 
-	if (len == 0 || f->next != NULL || s == NULL ||
-		(s->node != node && !CN_MUTANT(fragment_any_sender)) || grown->set != set ||
+	if (len == 0 || f->next != NULL || s == NULL || s->node != node || grown->set != set ||
 		grown->n == CN_PACK_FRAGMENTS || s->len + f->total >= CN_SLOT_BYTES ||
 		packet[CN_PACK_WIRE_FRAGMENTS_AT] == 0 ||
 		packet[CN_PACK_WIRE_FRAGMENTS_AT + 1] != s->last) {

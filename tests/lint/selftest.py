@@ -87,8 +87,9 @@ CASES = {
     "script_imports.py": (["--root", "{}"], None, [
         "borrower.py:3: test_lender", "borrower.py:4: test_other", "script imports: 2 problems"]),
     "mutant_hooks.py": (["--root", "{}"], None, [
-        *(f"wrong_{i} does more" for i in range(1, 10)), "rings/hooks.c has these lines 0 times",
-        "mutant hooks: 10 problems"]),
+        "hooks.c:7: new_hook is a hook", "outdated: edited.* has these lines 0",
+        "ambiguous: hooked.* has these lines 2", "harmless: the edit changes",
+        "renamed: rings/hooks.c has no function step", "mutants: 5 problems"]),
     "spdx.py": (["--root", "{}"], None, [
         "free.c: no license line", "mute.h: no paragraph", "terse.h: the first paragraph"]),
     "contracts.py": (["--root", "{}"], None, [

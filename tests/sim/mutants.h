@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The option --mutant of the simulator's programs: switches on one of the deliberate faults of
- * rings/base/mutant.h.
+ * tests/sim/mutants/.
  */
 #ifndef CN_SIM_MUTANTS_H
 #define CN_SIM_MUTANTS_H
 
 #include <stdbool.h>
-#include <stdio.h>
 
 /**
  * Switches this fault on for all later runs of the process and its children.
@@ -16,11 +15,5 @@
  * @role any
  */
 bool cn_sim_mutant_choose(const char *name);
-
-/**
- * Prints a line "name: what it does" for each fault.
- * @role any
- */
-void cn_sim_mutant_list(FILE *out);
 
 #endif

@@ -37,10 +37,9 @@ static int usage(void)
 {
 	fputs("usage: sim_run --seed N [--transcript | --frames] [--mode safety|liveness|corrupt]\n"
 	      "               [--nodes A-B] [--coverage] [--mutant NAME]\n"
-	      "       sim_run --mutants\n"
 	      "One run of the simulator. --transcript prints what happened, --frames every packet\n"
 	      "too. Exit status 0: nothing wrong; 1: a predicate is violated.\n"
-	      "--mutant switches on one of the deliberate faults that --mutants lists.\n",
+	      "--mutant switches on one of the deliberate faults of tests/sim/mutants/.\n",
 		stderr);
 	return 2;
 }
@@ -97,7 +96,7 @@ int main(int argc, char **argv)
 		{"transcript", no_argument, NULL, 't'}, {"frames", no_argument, NULL, 'f'},
 		{"mode", required_argument, NULL, 'm'}, {"nodes", required_argument, NULL, 'n'},
 		{"coverage", no_argument, NULL, 'c'}, {"mutant", required_argument, NULL, 'x'},
-		{"mutants", no_argument, NULL, 'l'}, {NULL, 0, NULL, 0}};
+		{NULL, 0, NULL, 0}};
 	struct cn_swarm_wish wish = {.mode = -1};
 	struct cn_sim_options o;
 	const char *seed = NULL;
@@ -123,9 +122,6 @@ int main(int argc, char **argv)
 			if (!cn_sim_mutant_choose(optarg)) {
 				return 2;
 			}
-		} else if (c == 'l') {
-			cn_sim_mutant_list(stdout);
-			return 0;
 		} else {
 			return usage();
 		}

@@ -8,7 +8,6 @@
 #include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 #include "rings/base/clock.h"
-#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -64,9 +63,7 @@ static const struct cn_store_found *whole_next_of(const struct mirror *m)
 {
 	const struct cn_offline *next = &m->dir.next->files;
 
-	return next->store != NULL && next->found.has_snapshot &&
-			       (cn_mirror_is_whole(&next->found) ||
-				       CN_MUTANT(mirror_replaces_early))
+	return next->store != NULL && next->found.has_snapshot && cn_mirror_is_whole(&next->found)
 		       ? &next->found
 		       : NULL;
 }
@@ -186,7 +183,7 @@ static bool take_event(struct mirror *m, struct source *s, const struct coronet_
 /** Remembers the verdict, since the group will trim the entries that show it. @return false */
 static bool refuse_other_history(struct mirror *m)
 {
-	cn_mirror_set_diverged(&m->dir, !CN_MUTANT(mirror_forgets_fork));
+	cn_mirror_set_diverged(&m->dir, true);
 	(void)cn_replica_cmd_fail("%s: the group has another history, and lacks writes of this "
 				  "copy; keep the copy, and name another directory",
 		m->args->directory);
@@ -248,8 +245,7 @@ static bool next_is_overtaking(const struct mirror *m)
 {
 	const struct cn_store_found *next = whole_next_of(m);
 
-	return next != NULL && next->last.index < current_of(m)->last.index &&
-	       !CN_MUTANT(mirror_goes_back);
+	return next != NULL && next->last.index < current_of(m)->last.index;
 }
 
 /** Compares the current copy's last entry with the next copy's, which has reached it. */
@@ -259,9 +255,6 @@ static enum continuity compare_chains(struct mirror *m)
 	struct cn_offline *next = &m->dir.next->files;
 	uint64_t chain = next->found.snapshot.point.chain;
 
-	if (CN_MUTANT(mirror_chain_unchecked)) {
-		return CONTINUITY_SAME;
-	}
 	if (last->index != next->found.snapshot.point.index) {
 		const struct cn_entry *entry = cn_offline_entry(next, last->index);
 
@@ -295,8 +288,7 @@ static enum continuity judge_continuity(struct mirror *m)
 		return CONTINUITY_OTHER;
 	}
 	/* Only an election can drop committed entries, and only in a group with no_sync. */
-	return next->snapshot.point.epoch == current->last.epoch || m->args->assume_synced ||
-			       CN_MUTANT(mirror_trusts_gap)
+	return next->snapshot.point.epoch == current->last.epoch || m->args->assume_synced
 		       ? CONTINUITY_SAME
 		       : CONTINUITY_UNKNOWN;
 }
@@ -308,8 +300,7 @@ static enum continuity judge_continuity(struct mirror *m)
  */
 static bool next_is_outdated(const struct mirror *m)
 {
-	return current_of(m)->last.epoch > CN_MAX(m->fresh_epoch, whole_next_of(m)->last.epoch) &&
-	       !CN_MUTANT(mirror_trusts_lost_snapshot);
+	return current_of(m)->last.epoch > CN_MAX(m->fresh_epoch, whole_next_of(m)->last.epoch);
 }
 
 /** Replaces the current copy by the next, if that loses nothing. */
@@ -361,8 +352,7 @@ static bool needs_snapshot(const struct mirror *m)
 	}
 	found = current_of(m);
 	/* With no entry to come, only a snapshot shows the group's chain, or replaces damage. */
-	if (has_reached_target(m) && (!m->is_confirmed || found->damaged) &&
-		!CN_MUTANT(mirror_trusts_index)) {
+	if (has_reached_target(m) && (!m->is_confirmed || found->damaged)) {
 		return true;
 	}
 	/* The program in service may have dropped the rules of the snapshot's version. */

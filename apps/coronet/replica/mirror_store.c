@@ -4,7 +4,6 @@
 
 #include "apps/coronet/replica/replica.h"
 #include "ipc-shm/replication/disk_log/format.h"
-#include "rings/base/mutant.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -74,8 +73,7 @@ bool cn_mirror_check_group(const struct cn_mirror_dir *dir, const struct cn_serv
 	const struct cn_store_found *found = &dir->current->files.found;
 
 	if (cn_is_mirror(found) &&
-		(memcmp(found->state.group, group->group, sizeof group->group) == 0 ||
-			CN_MUTANT(mirror_any_group))) {
+		memcmp(found->state.group, group->group, sizeof group->group) == 0) {
 		return true;
 	}
 	(void)cn_replica_cmd_fail("%s: %s; name another directory", dir->fs->path,
@@ -303,9 +301,9 @@ bool cn_mirror_replace(struct cn_mirror_dir *dir)
 	int rc = next->view.fs.list(&next->view.fs, drop_prefix, &r);
 
 	rc = rc < 0 ? rc : r.rc;
-	rc = rc < 0 || CN_MUTANT(mirror_files_unsynced) ? rc : fs->sync_names(fs);
+	rc = rc < 0 ? rc : fs->sync_names(fs);
 	rc = rc < 0 ? rc : fs->rename(fs, NEXT_PREFIX CN_STATE_FILE, CN_STATE_FILE);
-	rc = rc < 0 || CN_MUTANT(mirror_commit_unsynced) ? rc : fs->sync_names(fs);
+	rc = rc < 0 ? rc : fs->sync_names(fs);
 	if (!names_changed(dir, rc)) {
 		return false;
 	}

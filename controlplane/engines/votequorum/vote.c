@@ -8,7 +8,6 @@
 #include "controlplane/engines/votequorum/vote_outlook.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -245,7 +244,7 @@ static void decide(struct cn_vote *v, uint32_t total)
 	quorate = quorate || (is_tie(v, total) && tie_wins(v)) ||
 		  (v->conf.master_wins && device_wins(v));
 	/* wait_for_all must not begin between two reports, which come in any order. */
-	if (!quorate && v->conf.wait_for_all && awaits_report(v) && !CN_MUTANT(counted_midway)) {
+	if (!quorate && v->conf.wait_for_all && awaits_report(v)) {
 		return;
 	}
 	if (quorate) {

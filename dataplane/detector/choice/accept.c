@@ -7,7 +7,6 @@
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 /** Reasons to refuse a path that is not broken; bits. The last takes the hold-down out of the
  * conditions of admission. */
@@ -20,10 +19,8 @@ static void classify_paths(struct cn_detector *d)
 	cn_relation_paths(d, CN_HEARS, CN_BOTH_ENDS, p->working);
 	cn_relation_paths(d, CN_HOLDS_DOWN, CN_EITHER_END, p->held);
 	cn_relation_paths(d, CN_ACCEPTS, CN_BOTH_ENDS, p->accepted);
-	if (!CN_MUTANT(loss_ignored)) {
-		cn_relation_paths(d, CN_FINDS_UNSOUND, CN_EITHER_END, p->unsound);
-		cn_relation_paths(d, CN_FINDS_LOSSY, CN_EITHER_END, p->lossy);
-	}
+	cn_relation_paths(d, CN_FINDS_UNSOUND, CN_EITHER_END, p->unsound);
+	cn_relation_paths(d, CN_FINDS_LOSSY, CN_EITHER_END, p->lossy);
 }
 
 /** @return the members, and the nodes that are agreed to join: others may have that ring already.
@@ -33,8 +30,7 @@ static struct cn_node_set admitted_nodes(const struct cn_detector *d)
 	struct cn_node_set admitted = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&admitted, i,
-			d->node[i].member || (d->node[i].agreed && !CN_MUTANT(joiner_doubted)));
+		cn_node_set_put(&admitted, i, d->node[i].member || d->node[i].agreed);
 	}
 	return admitted;
 }
@@ -59,7 +55,7 @@ static struct cn_node_set tolerable_paths(
 	struct cn_node_set ends = working_except(d, idx, d->paths.lossy);
 	struct cn_node_set refused = d->paths.unsound[idx];
 
-	if (cn_node_set_has(admitted, idx) && !CN_MUTANT(blame_fades)) {
+	if (cn_node_set_has(admitted, idx)) {
 		cn_node_set_keep(&refused, admitted);
 		cn_node_set_remove(&refused, &d->paths.accepted[idx]);
 		cn_node_set_remove(&ends, &refused);
@@ -79,7 +75,7 @@ static bool is_to_blame(const struct cn_detector *d, uint32_t a, uint32_t b,
 		return n_unsound[a] >= n_unsound[b]; /* both ends, as when a switch fails */
 	}
 	/* If b could be the reason for the refusal, blame would spread from it. */
-	return n_unsound[b] == 1 && !CN_MUTANT(refusal_unblamed);
+	return n_unsound[b] == 1;
 }
 
 /**
@@ -102,7 +98,7 @@ static struct cn_node_set find_culprits(const struct cn_detector *d,
 				       ? (uint16_t)cn_node_set_outside(known, &sound)
 				       : 0;
 	}
-	for (uint32_t a = 0; a < d->n && !CN_MUTANT(nobody_blamed); a++) {
+	for (uint32_t a = 0; a < d->n; a++) {
 		struct cn_node_set tolerable = tolerable_paths(d, a, admitted);
 		struct cn_node_set bad = *known;
 		/* Blame only decides about paths that lose packets. */
@@ -190,7 +186,7 @@ static bool keeps_device_vote(const struct cn_detector *d, const struct cn_node_
 
 	return cn_detector_is_patient(d) && d->rule.quorate && d->rule.device_votes != 0 &&
 	       !cn_node_set_is_empty(&d->paths.held[d->me]) &&
-	       cn_node_set_outside(&members, nodes) == 0 && !CN_MUTANT(device_vote_doubted);
+	       cn_node_set_outside(&members, nodes) == 0;
 }
 
 /* Paths return one by one. Outsiders with the votes would be admitted as soon as they reach one
@@ -200,7 +196,7 @@ static bool keeps_device_vote(const struct cn_detector *d, const struct cn_node_
 void cn_accept_await_paths(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set members = cn_detector_members(d);
-	bool has_peers = cn_node_set_count(&members) > 1 && !CN_MUTANT(yielding_side_feared);
+	bool has_peers = cn_node_set_count(&members) > 1;
 	struct cn_node_set returning = {0};
 
 	for (uint32_t i = 0; i < d->n && has_peers; i++) {
@@ -210,8 +206,7 @@ void cn_accept_await_paths(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&returning, i,
 			!node->member && node->head.suspended && node->head.can_yield &&
 				since != 0 &&
-				(cn_detector_awaits(d, since + d->silence_ns / 2, now) ||
-					CN_MUTANT(yielding_side_kept_out)));
+				cn_detector_awaits(d, since + d->silence_ns / 2, now));
 	}
 	if (cn_node_set_compare(&returning, &d->returning) != 0) {
 		d->returning = returning;
@@ -248,8 +243,7 @@ static uint32_t relax(const struct cn_detector *d, uint32_t refusals)
 {
 	/* Without votes there is no quorum to admit a node for. With a member that sends no
 	 * heartbeats its votes are unknown, and Totem's timeouts will make the ring anyway. */
-	if (!d->conf.counts_votes || (d->rule.quorate && !cn_detector_watches_all(d)) ||
-		CN_MUTANT(held_despite_quorum)) {
+	if (!d->conf.counts_votes || (d->rule.quorate && !cn_detector_watches_all(d))) {
 		return REFUSE_ADMISSION;
 	}
 	return (refusals & REFUSE_ADMISSION) != 0 ? REFUSE_LOSS : 0;
@@ -281,8 +275,7 @@ static bool has_just_left(const struct cn_detector *d, const struct cn_detector_
  * refused that rest meanwhile, it would wait in vain, and the ring would then form without it. */
 static bool awaits_others(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return cn_detector_is_patient(d) && cn_detector_gave_way(d, node) &&
-	       !CN_MUTANT(awaited_refused);
+	return cn_detector_is_patient(d) && cn_detector_gave_way(d, node);
 }
 
 static bool is_committed(const struct cn_detector *d)
@@ -297,7 +290,7 @@ static bool is_committed(const struct cn_detector *d)
 			return false;
 		}
 	}
-	return gave_way && d->rule.quorate && d->rule.needed != 0 && !CN_MUTANT(decision_undone);
+	return gave_way && d->rule.quorate && d->rule.needed != 0;
 }
 
 /** A choice that a member has given way to stands until one of its paths is lossy or refused.
@@ -377,8 +370,7 @@ void cn_accept_nodes(struct cn_detector *d)
 	connect_usable(d, &trusted, refusals);
 	/* We wait for the paths of a second side, but not for its hold-down. A member that waits no
 	 * longer, or runs an older release, would meanwhile go with that side and leave us out. */
-	if (!cn_node_set_is_empty(&d->returning) && !has_sole_quorum(d, &(struct cn_node_set){0}) &&
-		!CN_MUTANT(yielding_side_held)) {
+	if (!cn_node_set_is_empty(&d->returning) && !has_sole_quorum(d, &(struct cn_node_set){0})) {
 		connect_usable(d, &trusted, refusals | SPARE_HELD);
 	}
 	while (relax(d, refusals) != refusals && cn_node_set_outside(&d->reachable, usable) != 0 &&
@@ -388,7 +380,7 @@ void cn_accept_nodes(struct cn_detector *d)
 	}
 	d->joined_with_loss = refusals == 0 && (!d->rule.quorate || d->joined_with_loss);
 	accepted = *usable;
-	if (!cn_detector_is_protected(d) && !CN_MUTANT(offer_ignored)) {
+	if (!cn_detector_is_protected(d)) {
 		follow_offer(d, &accepted);
 	} else if (keeps_choice(d)) {
 		accepted = d->choice;
@@ -405,8 +397,7 @@ void cn_accept_nodes(struct cn_detector *d)
 	/* An outsider accepts the members one by one, and must not replace the last by its votes.
 	 * Other nodes cannot see this filter, so members that have to agree on a new ring do
 	 * without it. */
-	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces) &&
-		(cn_clique_is_connected(&d->graph, &members) || CN_MUTANT(dispute_lasts))) {
+	if ((refusals & REFUSE_ADMISSION) != 0 && cn_clique_is_connected(&d->graph, &members)) {
 		require_all_members(d);
 	}
 }

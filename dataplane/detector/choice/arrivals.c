@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 /** A batch closes so many heartbeat intervals after its last daemon, or after its first. */
@@ -17,7 +16,7 @@ void cn_arrivals_note(struct cn_detector *d, cn_ns now)
 {
 	struct cn_arrivals *a = &d->arrivals;
 
-	if (cn_scale_is_large(d->n) && !CN_MUTANT(admits_singly)) {
+	if (cn_scale_is_large(d->n)) {
 		a->first_at = now < a->until ? a->first_at : now;
 		a->until = cn_ns_min(now + QUIET_INTERVALS * d->conf.interval_ns,
 			a->first_at + MOST_INTERVALS * d->conf.interval_ns);

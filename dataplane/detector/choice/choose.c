@@ -7,7 +7,6 @@
 #include "dataplane/detector/choice/accept.h"
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /**
  * @param firsts the results for the nodes before this one
@@ -115,7 +114,7 @@ static bool forfeits_quorum(const struct cn_detector *d, const struct cn_node_se
 
 	return d->rule.quorate && !d->settles_for_less && cn_node_set_count(choice) > 1 &&
 	       cn_foresee_quorum(d, choice) == CN_FORESEE_NO &&
-	       cn_foresee_quorum(d, &available) != CN_FORESEE_NO && !CN_MUTANT(decides_on_minority);
+	       cn_foresee_quorum(d, &available) != CN_FORESEE_NO;
 }
 
 /** A node of the choice may not hear another, and the ring would then fail to form. So no node
@@ -133,8 +132,7 @@ static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *
 							  : cn_detector_has_quorum(&d->node[i]);
 		}
 	}
-	return d->conf.counts_votes && ((costs_quorum && !all_agree && !CN_MUTANT(decides_alone)) ||
-					       forfeits_quorum(d, choice));
+	return d->conf.counts_votes && ((costs_quorum && !all_agree) || forfeits_quorum(d, choice));
 }
 
 /** Announces the choice, and whether all its nodes have announced the same. */
@@ -169,7 +167,7 @@ void cn_choose_limit_wait(struct cn_detector *d, cn_ns now)
 	bool minority = d->rule.quorate && cn_foresee_quorum(d, &d->choice) == CN_FORESEE_NO;
 	bool settles = false;
 
-	if (minority && !CN_MUTANT(quorum_without_ring)) {
+	if (minority) {
 		d->minority_at = d->minority_at != 0 ? d->minority_at : now;
 		settles = !cn_detector_awaits(d, d->minority_at + d->silence_ns, now);
 	} else {

@@ -5,7 +5,6 @@
 #include "dataplane/detector/choice/foresee.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /** A node without quorum adopts the expected votes of a member that has it, and stops waiting for
  * all. Release 0.2.0 does not say what it needs. */
@@ -13,11 +12,10 @@ static uint64_t votes_needed(const struct cn_detector *d, const struct cn_node_s
 {
 	uint32_t adopted = 0;
 
-	for (uint32_t i = 0; i < d->n && !d->rule.quorate && !CN_MUTANT(waits_beside_quorum); i++) {
+	for (uint32_t i = 0; i < d->n && !d->rule.quorate; i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		if ((cn_node_set_has(nodes, i) || CN_MUTANT(absent_node_excuses)) &&
-			node->unicast_at != 0 &&
+		if (cn_node_set_has(nodes, i) && node->unicast_at != 0 &&
 			(node->head.reports_quorum || cn_detector_has_quorum(node))) {
 			adopted = CN_MAX(adopted, node->head.needed != 0
 							  ? node->head.needed
@@ -77,7 +75,7 @@ void cn_detector_all_installed(struct cn_detector *d, uint64_t ring_seq)
 {
 	struct cn_node_set members = cn_detector_members(d);
 
-	if (ring_seq == d->node[d->me].head.ring.seq && !CN_MUTANT(outvoting_unnoticed) &&
+	if (ring_seq == d->node[d->me].head.ring.seq &&
 		cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
 		note_quorum(d);
 	}
@@ -101,14 +99,14 @@ bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_
 	uint64_t needed = votes_needed(d, nodes);
 	uint32_t tie = cn_detector_index(d, d->rule.tie_node);
 
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(lowers_alone); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].member && cn_node_set_has(nodes, i)) {
 			needed = CN_MAX(needed, (uint64_t)d->node[i].head.needed);
 		}
 	}
 	/* Only a node with quorum counts the tie breaker. If that vote let it refuse the paths by
 	 * which it has gained quorum, it would lose quorum and accept them again, without end. */
-	if (d->joined_with_loss && tie != d->n && !CN_MUTANT(tie_flaps)) {
+	if (d->joined_with_loss && tie != d->n) {
 		needed += cn_node_set_has(nodes, tie);
 	}
 	return votes_of(d, nodes) >= needed;
@@ -118,9 +116,9 @@ bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node
 {
 	uint64_t enough = CN_MAX(votes_of(d, nodes), (uint64_t)d->node[d->me].head.needed);
 	/* With two_node, a peer that waits for all announces two votes, and later needs one. */
-	bool satisfied = d->n == 2 || CN_MUTANT(outsiders_lowered);
+	bool satisfied = d->n == 2;
 
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(second_side_refused); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		satisfied |= cn_node_set_has(nodes, i) && d->node[i].head.needed <= enough;
 	}
 	return satisfied && cn_foresee_quorum(d, nodes) == CN_FORESEE_YES;
@@ -150,7 +148,7 @@ struct cn_node_set cn_foresee_available(const struct cn_detector *d)
 
 bool cn_foresee_breaks_ties(const struct cn_detector *d)
 {
-	bool breaks = d->rule.quorate && d->rule.tie_node == d->conf.me && !CN_MUTANT(tie_ignored);
+	bool breaks = d->rule.quorate && d->rule.tie_node == d->conf.me;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		breaks &= !cn_detector_says(d, d->me, i, CN_PATH_HEARD) ||

@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 /** The unit of all times here is totem.token, or this if that is longer. */
 #define UNIT_MAX CN_SEC(3)
@@ -22,7 +21,7 @@
  * sooner could content its sbd while it is being fenced. */
 static cn_ns unit(const struct cn_detector *d)
 {
-	bool waits_for_links = cn_detector_is_patient(d) && !CN_MUTANT(held_too_briefly);
+	bool waits_for_links = cn_detector_is_patient(d);
 
 	return CN_MAX(
 		cn_ns_min(d->conf.token_ns, UNIT_MAX), waits_for_links ? d->conf.link_delay_ns : 0);
@@ -89,9 +88,7 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 	if (d->node[idx].member || h->dropouts != 0) {
 		charge(d, h, &h->failures, now);
 	}
-	if (!CN_MUTANT(reboot_is_dropout)) {
-		h->dropouts = 0;
-	}
+	h->dropouts = 0;
 }
 
 /* The ring without a failed member ends at once if that one holds a lease, perhaps before all have
@@ -108,7 +105,7 @@ void cn_detector_on_failed_list(
 	if (sender != d->me || !d->conf.counts_votes || !cn_detector_watches_all(d)) {
 		return;
 	}
-	for (uint32_t i; cn_node_set_pop(&failed, &i) && !CN_MUTANT(failed_not_held);) {
+	for (uint32_t i; cn_node_set_pop(&failed, &i);) {
 		if (d->node[i].member && d->node[i].unicast_at != 0) {
 			d->node[i].hold_down.failed = true;
 			note_offence(d, &d->node[i].hold_down, now);
@@ -119,7 +116,7 @@ void cn_detector_on_failed_list(
 
 void cn_hold_down_forgive(struct cn_detector *d)
 {
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(loser_holds_down); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		clear(&d->node[i].hold_down);
 	}
 }
@@ -161,7 +158,7 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 	}
 	/* A patient ring forgives only when it loses quorum. Half of it may keep that, by a device
 	 * or a tie breaker, and then fences the other half. */
-	if (2 * n_kept <= n_before && (!is_fencing_ring(d) || CN_MUTANT(fenced_half_forgiven))) {
+	if (2 * n_kept <= n_before && !is_fencing_ring(d)) {
 		cn_hold_down_forgive(d);
 	}
 }
@@ -174,18 +171,15 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
  * pause would not do, because the clock of a guest stands still while the guest is saved. */
 static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return cn_detector_is_patient(d) &&
-	       (cn_lease_is_left_behind(node) || (node->chosen && !CN_MUTANT(woken_held_again))) &&
-	       !CN_MUTANT(woken_held);
+	return cn_detector_is_patient(d) && (cn_lease_is_left_behind(node) || node->chosen);
 }
 
 /** A hold-down is a partition, and must not give the held nodes a quorum of their own. A node that
  * may be being fenced is spared only on its own word, since its early return could content sbd. */
 static bool is_contender(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return d->rule.contested && !CN_MUTANT(contender_held) &&
-	       (!is_fencing_ring(d) || (node->head.flags & CN_HEARTBEAT_QUORATE) != 0 ||
-		       CN_MUTANT(fenced_contender_spared));
+	return d->rule.contested &&
+	       (!is_fencing_ring(d) || (node->head.flags & CN_HEARTBEAT_QUORATE) != 0);
 }
 
 cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
@@ -193,8 +187,7 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 	const struct cn_hold_down *h = &d->node[idx].hold_down;
 	uint32_t points = CN_MIN(h->dropouts * DROPOUT_POINTS + h->failures, POINTS_MAX);
 
-	if (d->node[idx].member || (h->rechosen && !CN_MUTANT(rechosen_held)) ||
-		CN_MUTANT(no_hold_down)) {
+	if (d->node[idx].member || h->rechosen) {
 		return 0;
 	}
 	if (is_contender(d, &d->node[idx]) || rejoins_at_once(d, &d->node[idx])) {

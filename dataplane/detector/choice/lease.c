@@ -11,7 +11,6 @@
 #include "dataplane/detector/heartbeat/listen.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 /** Stands for the incarnation of a daemon without heartbeats, so that its successor differs. */
 #define CLASSIC_INCARNATION UINT64_MAX
@@ -62,9 +61,7 @@ static cn_ns asks_at(const struct cn_detector *d, uint32_t idx)
 {
 	cn_ns length = longest_lease(d, idx);
 
-	if (!CN_MUTANT(long_lease_asked_late)) {
-		length = cn_ns_min(length, d->conf.short_patience_ns);
-	}
+	length = cn_ns_min(length, d->conf.short_patience_ns);
 	return d->node[idx].lease.renewed_at + length - length / 2 - cn_detector_tick(d);
 }
 
@@ -86,7 +83,7 @@ void cn_lease_follow_patience(struct cn_detector *d, cn_ns now)
 	cn_ns before = d->lease_ns;
 
 	d->lease_ns = cn_timeouts_lease(d);
-	for (uint32_t i = 0; i < d->n && d->lease_ns < before && !CN_MUTANT(long_lease_kept); i++) {
+	for (uint32_t i = 0; i < d->n && d->lease_ns < before; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 
 		lease->held_until =
@@ -105,8 +102,7 @@ static bool ends_waiver(const struct cn_detector *d, uint32_t idx)
 {
 	return cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
 	       cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN) &&
-	       (d->sent_at >= d->node[idx].lease.waived_at + cn_detector_tick(d) ||
-		       CN_MUTANT(waiver_crossed));
+	       d->sent_at >= d->node[idx].lease.waived_at + cn_detector_tick(d);
 }
 
 /** A node that learns after a pause that it is outvoted does not sit out the leases from before. */
@@ -130,7 +126,7 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
  */
 static void allow_merge(struct cn_detector *d, cn_ns limit, cn_ns now)
 {
-	if (d->lease_ns > d->conf.short_patience_ns && !CN_MUTANT(slow_merge_withdrawn)) {
+	if (d->lease_ns > d->conf.short_patience_ns) {
 		d->merge_until = cn_ns_min(limit, now + d->conf.interval_ns - cn_detector_tick(d));
 	}
 }
@@ -147,14 +143,12 @@ static bool has_merged_us(const struct cn_detector *d, uint32_t idx)
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
-	bool overdue =
-		cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews);
+	bool overdue = cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE);
 	enum cn_hold before = lease->hold;
 
 	/* A node that has outvoted us renews nothing, and that says nothing against its path. */
 	if (overdue && d->rule.quorate &&
-		d->node[idx].head.quorum_seq > d->node[d->me].head.ring.seq &&
-		!CN_MUTANT(paused_leases_kept)) {
+		d->node[idx].head.quorum_seq > d->node[d->me].head.ring.seq) {
 		if (d->standing == CN_STANDING_BACKED && d->merge_until < now) {
 			allow_merge(d, lease->held_until, now);
 		}
@@ -195,11 +189,10 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
  */
 void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 {
-	if (pause <= d->conf.token_ns && d->lease_ns > d->conf.short_patience_ns &&
-		!CN_MUTANT(stalls_prolong_leases)) {
+	if (pause <= d->conf.token_ns && d->lease_ns > d->conf.short_patience_ns) {
 		return;
 	}
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(pause_ends_leases); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 
 		lease->held_until += lease->held_until != 0 ? pause : 0;
@@ -211,10 +204,10 @@ void cn_lease_resume(struct cn_detector *d, cn_ns pause)
 static cn_ns stay(const struct cn_detector *d, cn_ns for_path)
 {
 	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->choice;
-	bool awaits_link = cn_detector_ring_is_patient(d) && !CN_MUTANT(late_successor_dropped);
+	bool awaits_link = cn_detector_ring_is_patient(d);
 
 	cn_node_set_put(&others, d->me, false);
-	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
+	if (!d->rule.quorate || !leases_apply(d) ||
 		cn_foresee_quorum(d, &others) == CN_FORESEE_YES) {
 		return awaits_link ? for_path : 0;
 	}
@@ -230,7 +223,7 @@ cn_ns cn_detector_stay(const struct cn_detector *d)
 	const cn_ns delay = d->conf.link_delay_ns;
 	const bool has_outage = d->overdue_at != 0 && d->ran_at < d->overdue_at + delay;
 
-	if ((has_outage && !CN_MUTANT(outage_unnoticed)) || CN_MUTANT(outage_presumed)) {
+	if (has_outage) {
 		return stay(d, delay);
 	}
 	return stay(d, cn_ns_min(CN_OUTAGE_INTERVALS * d->conf.interval_ns, delay));
@@ -244,7 +237,7 @@ cn_ns cn_lease_stay_in_recovery(const struct cn_detector *d)
 void cn_detector_resign(struct cn_detector *d, cn_ns now)
 {
 	cn_assert(d->ring == CN_RING_DOWN);
-	d->resigned = !CN_MUTANT(never_resigns);
+	d->resigned = true;
 	for (uint32_t i = 0; i < d->n && d->resigned; i++) {
 		d->node[i].lease.held_until = cn_ns_min(d->node[i].lease.held_until, now);
 	}
@@ -257,10 +250,9 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	bool unbacked = d->standing == CN_STANDING_UNBACKED;
 
 	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
-		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
+		return unbacked && node->member && idx != d->me;
 	}
-	return (now >= asks_at(d, idx) && !CN_MUTANT(lease_unasked)) ||
-	       (unbacked && node->lease.hold != CN_HOLD_COUNTED);
+	return now >= asks_at(d, idx) || (unbacked && node->lease.hold != CN_HOLD_COUNTED);
 }
 
 /** Is the peer no help to our quorum, although we hear it? One that Totem has marked failed forms
@@ -271,9 +263,9 @@ static bool is_abandoned(const struct cn_detector *d, uint32_t idx, cn_ns now)
 	bool unbacked = d->standing == CN_STANDING_UNBACKED;
 
 	if (d->node[idx].lease.failed) {
-		return !CN_MUTANT(failed_preferred);
+		return true;
 	}
-	return d->node[idx].lease.hold == CN_HOLD_WAIVED && !CN_MUTANT(waived_preferred) &&
+	return d->node[idx].lease.hold == CN_HOLD_WAIVED &&
 	       (!unbacked || now >= d->unbacked_at + grace(d) / 2) &&
 	       (cn_detector_says(d, d->me, idx, CN_PATH_EXPIRED) ||
 		       (unbacked && cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN)));
@@ -310,8 +302,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 		cn_ns until = d->node[i].lease.held_until;
 		bool valid = cn_detector_awaits(d, until, now);
 		bool abandoned = spares && is_abandoned(d, i, now);
-		bool backs = d->node[i].member &&
-			     (counts_on(d, i, d->me, true) || CN_MUTANT(leaver_counted));
+		bool backs = d->node[i].member && counts_on(d, i, d->me, true);
 
 		cn_node_set_put(&leased, i, i == d->me || (valid && !abandoned && backs));
 		cn_node_set_put(&ended, i, abandoned || (!valid && until != 0));
@@ -319,8 +310,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 			d->renew_at = cn_ns_min(d->renew_at, asks_at(d, i));
 		}
 	}
-	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&
-		   !CN_MUTANT(expiry_untold);
+	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO;
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_detector_say(d, i, CN_PATH_EXPIRED, at_stake && cn_node_set_has(&ended, i));
 	}
@@ -353,7 +343,7 @@ static void update_hold(struct cn_detector *d, struct cn_detector_node *node, bo
 	if (!node->member) {
 		move_hold(&node->lease,
 			wanted ? CN_HOLD_ON_OUTSIDER_WANTED : CN_HOLD_ON_OUTSIDER_DROPPED);
-	} else if (cn_detector_gave_way(d, node) && !CN_MUTANT(leaver_stays_waived)) {
+	} else if (cn_detector_gave_way(d, node)) {
 		move_hold(&node->lease,
 			wanted ? CN_HOLD_ON_LEAVER_WANTED : CN_HOLD_ON_LEAVER_DROPPED);
 	} else {
@@ -376,8 +366,7 @@ static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 			wanted && counts_on(d, i, d->me, node->member) &&
 				node->lease.hold == CN_HOLD_COUNTED &&
 				now < node->lease.held_until &&
-				(node->member || (cn_lease_compat_may_back(d, node) &&
-							 !CN_MUTANT(outsider_unleased))));
+				(node->member || cn_lease_compat_may_back(d, node)));
 	}
 	cn_node_set_put(&backers, d->me, true);
 	return backers;
@@ -391,9 +380,9 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 			     !cn_detector_awaits(d, d->unbacked_at + grace(d) / 2, now)) ||
 		     (d->drops_admission && d->ring != CN_RING_CURRENT);
 
-	if (drops != d->drops_admission && !CN_MUTANT(admission_kept)) {
+	if (drops != d->drops_admission) {
 		d->drops_admission = drops;
-		for (uint32_t i = 0; i < d->n && drops && !CN_MUTANT(silent_spare_trusted); i++) {
+		for (uint32_t i = 0; i < d->n && drops; i++) {
 			d->node[i].lease.unanswered |=
 				d->node[i].lease.hold == CN_HOLD_UNCLAIMED &&
 				cn_detector_says(d, d->me, i, CN_PATH_ACCEPTED);
@@ -420,7 +409,7 @@ static bool has_enough(const struct cn_detector *d, const struct cn_node_set *ba
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
 
 	if (quorum == CN_FORESEE_WITH_DEVICE) {
-		return !cn_lease_is_superseded(d) || CN_MUTANT(lost_device_counted);
+		return !cn_lease_is_superseded(d);
 	}
 	return quorum == CN_FORESEE_YES;
 }
@@ -440,15 +429,14 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 	cn_ns grace_end;
 	struct cn_node_set members = cn_detector_members(d);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
-	bool backed =
-		has_enough(d, &backers) && (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
+	bool backed = has_enough(d, &backers) && ring != CN_FORESEE_NO;
 
 	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
-	if (d->standing == CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_crossed) &&
+	if (d->standing == CN_STANDING_WITHDRAWN &&
 		cn_detector_awaits(d, d->withdrawn_at + cn_detector_tick(d), now)) {
 		return;
 	}
-	if (!d->rule.quorate || !leases_apply(d) || backed || CN_MUTANT(never_withdraws)) {
+	if (!d->rule.quorate || !leases_apply(d) || backed) {
 		move_standing(d, CN_STANDING_ON_ENOUGH);
 	} else {
 		d->unbacked_at = d->standing == CN_STANDING_BACKED ? now : d->unbacked_at;
@@ -477,8 +465,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 static bool has_restarted(const struct cn_detector_node *node)
 {
 	return node->ring_incarnation != 0 && node->ring_incarnation != node->head.incarnation &&
-	       !node->head.reports_quorum && !cn_detector_has_quorum(node) &&
-	       !CN_MUTANT(newcomer_unleased);
+	       !node->head.reports_quorum && !cn_detector_has_quorum(node);
 }
 
 bool cn_lease_is_left_behind(const struct cn_detector_node *node)
@@ -501,8 +488,7 @@ static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_no
 	if (cn_lease_is_left_behind(node)) {
 		return cn_lease_compat_is_outvoted(d, node);
 	}
-	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq &&
-	       !CN_MUTANT(stranger_renewed) && !CN_MUTANT(outvoter_backs);
+	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq;
 }
 
 /*
@@ -549,9 +535,8 @@ void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 /** A node that goes alone to lose quorum harms nobody, and must not be late. */
 static bool may_ignore_leases(const struct cn_detector *d, const struct cn_node_set *ring)
 {
-	return !leases_apply(d) || CN_MUTANT(lease_not_awaited) ||
-	       (cn_node_set_count(ring) == 1 && cn_foresee_quorum(d, ring) == CN_FORESEE_NO &&
-		       !CN_MUTANT(withdrawal_waits));
+	return !leases_apply(d) ||
+	       (cn_node_set_count(ring) == 1 && cn_foresee_quorum(d, ring) == CN_FORESEE_NO);
 }
 
 bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
@@ -588,14 +573,12 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 	cn_assert(cn_node_set_has(proposal, d->me));
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
-		bool member = d->node[i].member || (cn_lease_is_left_behind(&d->node[i]) &&
-							   !CN_MUTANT(old_member_forgotten));
+		bool member = d->node[i].member || cn_lease_is_left_behind(&d->node[i]);
 		bool open = counts_on(d, d->me, i, member);
-		bool may_claim = d->node[i].head.reports_quorum && !CN_MUTANT(claim_not_awaited) &&
-				 !CN_MUTANT(old_member_forgotten);
+		bool may_claim = d->node[i].head.reports_quorum;
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
-			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
+			cn_assert(d->node[i].head.incarnation != 0);
 			lease->granted_until = d->node[i].heartbeat_at +
 					       cn_lease_compat_grant(d, d->me, d->silence_ns);
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;

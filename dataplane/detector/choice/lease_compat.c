@@ -3,7 +3,6 @@
 #include "dataplane/detector/choice/lease_compat.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /* Release 0.5.0. */
 
@@ -42,7 +41,7 @@ cn_ns cn_lease_compat_end(const struct cn_detector *d, uint32_t idx, cn_ns lengt
 {
 	cn_ns sure = cn_lease_compat_grant(d, idx, length);
 
-	if (sure < length && !CN_MUTANT(short_grant_held_long)) {
+	if (sure < length) {
 		return cn_ns_min(now + length, CN_MAX(now + sure, first_loss_at(d, now)));
 	}
 	return now + length;
@@ -58,8 +57,7 @@ cn_ns cn_lease_compat_end(const struct cn_detector *d, uint32_t idx, cn_ns lengt
  */
 bool cn_lease_compat_may_back(const struct cn_detector *d, const struct cn_detector_node *outsider)
 {
-	return outsider->head.quorum_seq <= d->node[d->me].head.ring.seq ||
-	       CN_MUTANT(outvoter_backs);
+	return outsider->head.quorum_seq <= d->node[d->me].head.ring.seq;
 }
 
 /*
@@ -69,6 +67,5 @@ bool cn_lease_compat_may_back(const struct cn_detector *d, const struct cn_detec
  */
 bool cn_lease_compat_is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return d->rule.quorate ||
-	       (node->left_seq < node->outvoted_seq && !CN_MUTANT(outvoted_renewed));
+	return d->rule.quorate || node->left_seq < node->outvoted_seq;
 }

@@ -6,7 +6,6 @@
 #include "dataplane/detector/choice/lease_table.h"
 
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <stdint.h>
 

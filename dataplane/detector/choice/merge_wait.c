@@ -5,7 +5,6 @@
 #include "dataplane/detector/choice/merge_wait.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /** Heartbeat intervals in which running peers are heard, or take us in after a hold-down. */
 #define SETTLE_INTERVALS 3u
@@ -50,8 +49,7 @@ void cn_merge_wait_judge(struct cn_detector *d, cn_ns now)
 		w->state = CN_MERGE_NONE;
 	} else if (!cn_detector_awaits(d, w->since + WAIT_MAX, now)) {
 		w->state = CN_MERGE_OVERDUE;
-	} else if (d->rejoin.awaited || (!cn_detector_awaits(d, w->since + WAIT_OF_ALL, now) &&
-						!CN_MUTANT(all_joins_wait))) {
+	} else if (d->rejoin.awaited || !cn_detector_awaits(d, w->since + WAIT_OF_ALL, now)) {
 		w->state = CN_MERGE_LATE;
 	}
 }
@@ -60,7 +58,7 @@ enum cn_merge_prospect cn_detector_merge_prospect(const struct cn_detector *d)
 {
 	enum cn_merge_state state = d->merge_wait.state;
 
-	if (state == CN_MERGE_NONE || state == CN_MERGE_OVERDUE || CN_MUTANT(joins_alone)) {
+	if (state == CN_MERGE_NONE || state == CN_MERGE_OVERDUE) {
 		return CN_MERGE_UNEXPECTED;
 	}
 	return state == CN_MERGE_LATE ? CN_MERGE_LATER : CN_MERGE_SOON;

@@ -7,7 +7,6 @@
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 static struct cn_node_set wanted_ring(struct cn_detector *d)
 {
@@ -33,7 +32,7 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 static bool expects_members_back(const struct cn_detector *d)
 {
 	return d->standing == CN_STANDING_UNBACKED && cn_detector_is_patient(d) &&
-	       cn_lease_is_superseded(d) && !CN_MUTANT(woken_leaves);
+	       cn_lease_is_superseded(d);
 }
 
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has
@@ -41,19 +40,17 @@ static bool expects_members_back(const struct cn_detector *d)
 static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 {
 	/* A rival set may yet fail to form, and with wait_for_all a lost quorum does not return. */
-	bool waits = d->rule.wait_for_all && !CN_MUTANT(gives_way_early);
+	bool waits = d->rule.wait_for_all;
 	struct cn_node_set possible = waits ? d->reachable : cn_foresee_available(d);
 
-	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
+	if (!d->rule.quorate || !cn_detector_watches_all(d)) {
 		return;
 	}
 	if (expects_members_back(d)) {
 		possible = cn_detector_members(d);
 	}
 	/* A node that withdraws is back within our grace period. */
-	for (uint32_t i = 0;
-		i < d->n && d->standing != CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_spreads);
-		i++) {
+	for (uint32_t i = 0; i < d->n && d->standing != CN_STANDING_WITHDRAWN; i++) {
 		if (cn_detector_announces(d, i, CN_HEARTBEAT_WITHDRAWN) &&
 			!cn_detector_announces(d, i, CN_HEARTBEAT_HUNG)) {
 			cn_node_set_put(&possible, i, true);
@@ -83,9 +80,8 @@ static struct cn_node_set while_waiting(
 			d->node[i].chosen || (d->node[i].member && cn_node_set_has(wanted, i)));
 	}
 	for (uint32_t i; cn_node_set_count(&nodes) > 1 && cn_node_set_pop(&holders, &i);) {
-		if (n_proposed == 1 ? !CN_MUTANT(lone_proposal_grows)
-				    : d->ring == CN_RING_DOWN && cn_lease_backs_quorum(d, i) &&
-					      !CN_MUTANT(late_holder_ignored)) {
+		if (n_proposed == 1 ? true
+				    : d->ring == CN_RING_DOWN && cn_lease_backs_quorum(d, i)) {
 			cn_node_set_put(&nodes, i, true);
 		}
 	}
@@ -116,7 +112,7 @@ static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
 static void compare_with_ring(struct cn_detector *d)
 {
 	/* Beside a member without heartbeats, only Totem's own timeouts remove a member. */
-	bool may_remove = cn_detector_watches_all(d) || CN_MUTANT(fast_beside_classic);
+	bool may_remove = cn_detector_watches_all(d);
 	bool differs = false;
 
 	if (d->ring == CN_RING_DOWN || (d->ring == CN_RING_DEAD && may_remove)) {

@@ -7,7 +7,6 @@
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 /** A node without quorum cannot foresee a tie breaker, so under such an option any new member may
  * bring it a quorum. */
@@ -31,7 +30,7 @@ static bool leaves_member_out(const struct cn_detector *d)
 		if (!cn_node_set_has(&d->choice, i)) {
 			lacks_member |=
 				node->outvoted_seq < last_quorum && node->head.incarnation != 0;
-		} else if (node->head.quorum_seq > last_quorum && !CN_MUTANT(quorum_kept_waiting)) {
+		} else if (node->head.quorum_seq > last_quorum) {
 			return false; /* a later quorum has gone on, and would wait for us */
 		}
 	}
@@ -42,8 +41,7 @@ void cn_regroup_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_regroup *r = &d->regroup;
 
-	if (!cn_detector_is_patient(d) || cn_detector_is_protected(d) || !leaves_member_out(d) ||
-		CN_MUTANT(first_quorum_forms)) {
+	if (!cn_detector_is_patient(d) || cn_detector_is_protected(d) || !leaves_member_out(d)) {
 		*r = (struct cn_regroup){0};
 		return;
 	}

@@ -5,7 +5,6 @@
 #include "dataplane/detector/choice/rejoin.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /** Is the peer's ring ending, and its quorum with it unless another node backs it? A peer of
  * release 0.6.0 that needs our predecessor's vote forgets that daemon at our first heartbeat. It
@@ -34,8 +33,7 @@ static bool still_yields_alone(const struct cn_detector *d)
 {
 	struct cn_node_set members = cn_detector_members(d);
 
-	return d->node[d->me].head.suspended && cn_node_set_count(&members) == 1 &&
-	       !CN_MUTANT(newcomer_outvotes);
+	return d->node[d->me].head.suspended && cn_node_set_count(&members) == 1;
 }
 
 /* A daemon that has quorum by its own votes waits too, and yields meanwhile (rival.c). */
@@ -49,8 +47,7 @@ void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	r->started_at = r->started_at != 0 ? r->started_at : now;
-	r->awaited = cn_detector_awaits(d, r->started_at + d->conf.link_delay_ns, now) &&
-		     !CN_MUTANT(rejoins_early);
+	r->awaited = cn_detector_awaits(d, r->started_at + d->conf.link_delay_ns, now);
 	r->expected = false;
 	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {
 		r->expected |= i != d->me && d->node[i].head.ring.seq == r->ring_seq;
@@ -62,5 +59,5 @@ void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 
 bool cn_detector_stays_alone(const struct cn_detector *d)
 {
-	return d->rejoin.awaited && !CN_MUTANT(classic_merges_early);
+	return d->rejoin.awaited;
 }

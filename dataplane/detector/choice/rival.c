@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
-#include "rings/base/mutant.h"
 
 /** Rings that meet again get so many heartbeat intervals to merge, before one has to yield. */
 #define MERGE_INTERVALS 3u
@@ -23,8 +22,7 @@ static bool is_current(struct cn_detector *d, const struct cn_detector_node *nod
 {
 	cn_ns until = CN_MAX(node->heartbeat_at, d->resumed_at) + d->conf.short_patience_ns;
 
-	return node->unicast_at != 0 &&
-	       (cn_detector_awaits(d, until, now) || CN_MUTANT(stale_member_heeded));
+	return node->unicast_at != 0 && cn_detector_awaits(d, until, now);
 }
 
 /** A node that hears nobody may be unable to fence or to serve, so no ring yields to it. */
@@ -35,14 +33,14 @@ static bool is_deaf(const struct cn_detector *d, uint32_t idx)
 	for (uint32_t i = 0; i < d->n && !hears; i++) {
 		hears = (d->node[idx].row[i].flags & (CN_PATH_UNICAST | CN_PATH_HEARD)) != 0;
 	}
-	return !hears && !CN_MUTANT(deaf_rival_prevails);
+	return !hears;
 }
 
 /** A node whose control thread hangs serves no client of libquorum, and cannot yield or merge.
  * It is left to fencing, as a frozen node is. */
 static bool is_rival(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	bool hangs = (node->head.flags & CN_HEARTBEAT_HUNG) != 0 && !CN_MUTANT(hung_rival_prevails);
+	bool hangs = (node->head.flags & CN_HEARTBEAT_HUNG) != 0;
 
 	return node->unicast_at != 0 && !hangs && !is_on_our_side(d, node) &&
 	       (cn_heartbeat_claims_quorum(&node->head) || node->head.ring_claims);
@@ -52,7 +50,7 @@ static bool is_rival(const struct cn_detector *d, const struct cn_detector_node 
  * over the nodes that it has outvoted. */
 static bool outranks(const struct cn_heartbeat_head *a, const struct cn_heartbeat_head *b)
 {
-	if (a->can_yield != b->can_yield && !CN_MUTANT(old_release_outranked)) {
+	if (a->can_yield != b->can_yield) {
 		return b->can_yield;
 	}
 	return a->ring.seq != b->ring.seq ? a->ring.seq > b->ring.seq : a->ring.rep < b->ring.rep;
@@ -64,7 +62,7 @@ static void watch_node(struct cn_detector *d, uint32_t idx, cn_ns now)
 	/* A ring whose votes are not counted yet may be the one that merges both sides. */
 	bool counted = node->head.quorum_seq == node->head.ring.seq || node->head.ring_claims;
 	/* A ring that we have left is over, and the node is about to find that out. */
-	bool over = node->head.ring.seq <= node->left_seq && !CN_MUTANT(ended_ring_prevails);
+	bool over = node->head.ring.seq <= node->left_seq;
 
 	if (!is_rival(d, node)) {
 		node->rival = CN_RIVAL_NONE;
@@ -103,8 +101,7 @@ static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
 		r.can_yield &= !node->member ||
 			       (node->kind == CN_KIND_WATCHED && node->head.patience_ms != 0);
 		r.claims |= claims && (i == d->me || (current && is_on_our_side(d, node)));
-		if (current && cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring) &&
-			!CN_MUTANT(rival_untold)) {
+		if (current && cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring)) {
 			r.peer_claims |= claims && node->head.quorum_seq == node->head.ring.seq;
 			r.rival = CN_MAX(r.rival, node->head.rival);
 		}
@@ -117,8 +114,7 @@ static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
  * predecessor. Unless it yielded, they would have to give their quorum up. */
 static bool may_yield(const struct cn_detector *d)
 {
-	return d->rule.may_split ||
-	       (d->rejoin.is_new && d->rule.quorate && !CN_MUTANT(heavy_newcomer_claims));
+	return d->rule.may_split || (d->rejoin.is_new && d->rule.quorate);
 }
 
 /** @return true if we yield */
@@ -141,13 +137,12 @@ static bool weigh_rivals(struct cn_detector *d, cn_ns now)
 		return true; /* clients still have the view that has yielded */
 	}
 	/* Two new daemons that have yielded to each other would both claim again, without end. */
-	if (head->suspended && d->rejoin.awaited && !CN_MUTANT(newcomers_flap)) {
+	if (head->suspended && d->rejoin.awaited) {
 		return true;
 	}
 	/* A daemon that stays alone has the later ring, but its rival runs the resources. */
-	ring.claims &= !d->rejoin.awaited || CN_MUTANT(newcomer_prevails);
-	return ring.claims ? rival == CN_RIVAL_PREVAILS && !CN_MUTANT(never_yields)
-			   : rival != CN_RIVAL_NONE && !CN_MUTANT(incumbent_ignored);
+	ring.claims &= !d->rejoin.awaited;
+	return ring.claims ? rival == CN_RIVAL_PREVAILS : rival != CN_RIVAL_NONE;
 }
 
 void cn_rival_judge(struct cn_detector *d, cn_ns now)
@@ -174,8 +169,7 @@ bool cn_rival_is_second_quorum(const struct cn_detector *d, uint32_t idx)
 		d->claimed_at != 0 &&
 		node->heartbeat_at >= d->claimed_at + MERGE_INTERVALS * d->conf.interval_ns;
 
-	return node->rival >= CN_RIVAL_LASTING &&
-	       (beside_ours || CN_MUTANT(first_quorum_is_second));
+	return node->rival >= CN_RIVAL_LASTING && beside_ours;
 }
 
 /* LOYALTY. With plain majorities the set with the outsiders would lack the votes anyway. */
@@ -184,7 +178,7 @@ bool cn_rival_is_among_members(const struct cn_detector *d)
 	struct cn_node_set available;
 	struct cn_node_set apart = {0};
 
-	if (!d->rule.may_split || !d->rule.quorate || CN_MUTANT(quorum_taken_along)) {
+	if (!d->rule.may_split || !d->rule.quorate) {
 		return false;
 	}
 	available = cn_foresee_available(d);

@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/frame.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 /** Least time between two heartbeats, for each node: a change makes n nodes send to n. */
@@ -51,7 +50,7 @@ static bool gets_compact(const struct cn_detector *d, uint32_t idx, uint16_t fla
 			d->node[idx].head.list_hash == ours->list_hash;
 	bool its_turn = (flags & CN_HEARTBEAT_PERIODIC) != 0 && (d->me + ours->beat) % d->n == idx;
 
-	return cn_scale_is_large(d->n) && may_read && !its_turn && !CN_MUTANT(rows_whole);
+	return cn_scale_is_large(d->n) && may_read && !its_turn;
 }
 
 /** Sends the form that `flags` names to those of the nodes that get it. */
@@ -113,7 +112,7 @@ void cn_beat_periodic(struct cn_detector *d, cn_ns now)
  */
 static cn_ns repeat_time(const struct cn_detector *d)
 {
-	uint32_t ticks = CN_MUTANT(heartbeats_unpaced) ? 1 : cn_scale_factor(d->n);
+	uint32_t ticks = cn_scale_factor(d->n);
 
 	return cn_ns_min(ticks * cn_detector_tick(d), d->conf.interval_ns);
 }

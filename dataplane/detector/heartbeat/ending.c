@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 /** A new daemon has heard all peers that run within so many heartbeat intervals. */
 #define SETTLE_INTERVALS 3u
@@ -37,14 +36,13 @@ static void take_end(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
 static bool is_kept(const struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
 {
 	return cn_detector_ring_is_patient(d) && node->member && node->unicast_at != 0 &&
-	       (node->end == CN_END_NONE || now < node->lost_at + d->silence_ns ||
-		       CN_MUTANT(crashes_add_up));
+	       (node->end == CN_END_NONE || now < node->lost_at + d->silence_ns);
 }
 
 void cn_ending_hear(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
 {
 	d->node[idx].has_crashed = true;
-	if (clean || !is_kept(d, &d->node[idx], now) || CN_MUTANT(crash_drops_member)) {
+	if (clean || !is_kept(d, &d->node[idx], now)) {
 		take_end(d, idx, clean, now);
 	}
 }
@@ -75,7 +73,7 @@ bool cn_ending_replace(struct cn_detector *d, uint32_t idx, const struct cn_hear
 	cn_ns multicast_at = node->multicast_at;
 	cn_ns lost_at = node->end == CN_END_NONE ? node->heartbeat_at : node->lost_at;
 
-	if (!is_kept(d, node, now) || CN_MUTANT(restart_drops_member)) {
+	if (!is_kept(d, node, now)) {
 		take_end(d, idx, false, now);
 		return true;
 	}

@@ -6,7 +6,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
-#include "rings/base/mutant.h"
 
 /** @return the member from which the token comes. It visits the members by ascending id. */
 static uint32_t predecessor(const struct cn_detector *d)
@@ -28,7 +27,7 @@ static bool is_heard(const struct cn_detector *d, uint32_t idx, cn_ns now)
 
 bool cn_detector_tolerates_paths(const struct cn_detector *d)
 {
-	return cn_detector_ring_is_patient(d) && !CN_MUTANT(all_paths_needed);
+	return cn_detector_ring_is_patient(d);
 }
 
 struct cn_node_set cn_indirect_members(const struct cn_detector *d, cn_ns now)
@@ -37,8 +36,7 @@ struct cn_node_set cn_indirect_members(const struct cn_detector *d, cn_ns now)
 	bool ring_stands = d->ring == CN_RING_CURRENT && cn_detector_has_decided(d, d->me) &&
 			   cn_node_set_compare(&members, &d->choice) == 0;
 
-	if (!cn_detector_tolerates_paths(d) || !(ring_stands || CN_MUTANT(indirect_for_good)) ||
-		!is_heard(d, predecessor(d), now)) {
+	if (!cn_detector_tolerates_paths(d) || !ring_stands || !is_heard(d, predecessor(d), now)) {
 		return (struct cn_node_set){0};
 	}
 	cn_node_set_put(&members, d->me, false);

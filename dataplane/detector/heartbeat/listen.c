@@ -9,7 +9,6 @@
 #include "dataplane/detector/heartbeat/indirect.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -31,7 +30,7 @@ static uint64_t window(const struct cn_detector *d)
 
 static bool bridges_outages(const struct cn_detector *d)
 {
-	return cn_detector_ring_is_patient(d) && !CN_MUTANT(outages_add_up);
+	return cn_detector_ring_is_patient(d);
 }
 
 /** @return the most heartbeats in a row whose absence counts as loss */
@@ -47,7 +46,7 @@ void cn_listen_count(struct cn_detector *d, uint32_t idx)
 
 	cn_loss_count(&node->loss, window(d), longest_gap(d), node->head.beat,
 		cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
-	if (bridges_outages(d) && !CN_MUTANT(short_outages_add_up)) {
+	if (bridges_outages(d)) {
 		cn_loss_excuse_outage(&node->loss);
 	}
 }
@@ -101,8 +100,7 @@ static void note_long_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 {
 	cn_ns expected = CN_MAX(d->awake_at, cn_ns_min(d->due_at, d->periodic_at));
-	cn_ns pause =
-		d->awake_at != 0 && now > expected && !CN_MUTANT(pause_counts) ? now - expected : 0;
+	cn_ns pause = d->awake_at != 0 && now > expected ? now - expected : 0;
 
 	if (pause >= 2 * cn_detector_tick(d)) {
 		discount_pause(d, pause, now);
@@ -125,8 +123,7 @@ bool cn_detector_is_catching_up(const struct cn_detector *d, cn_ns now)
  * doubtful, so that only new loss removes a node again. */
 static void forget_old_loss(const struct cn_detector *d, struct cn_loss *loss)
 {
-	if (d->rule.wait_for_all && !d->rule.quorate && cn_node_set_count(&d->choice) == d->n &&
-		!CN_MUTANT(old_loss_counts)) {
+	if (d->rule.wait_for_all && !d->rule.quorate && cn_node_set_count(&d->choice) == d->n) {
 		loss->share = CN_MIN(loss->share, CN_LOSS_ONE / 100 * (CN_LOSS_DOUBTFUL_PCT + 1));
 	}
 }
@@ -221,7 +218,7 @@ void cn_listen_outage_ends(struct cn_detector *d, cn_ns now)
 	cn_ns until = now + RETURN_INTERVALS * d->conf.interval_ns;
 	cn_ns least = until - cn_ns_min(until, d->silence_ns);
 
-	if (!cn_detector_ring_is_patient(d) || CN_MUTANT(late_path_dropped)) {
+	if (!cn_detector_ring_is_patient(d)) {
 		return;
 	}
 	for (struct cn_detector_node *node = d->node; node < d->node + d->n; node++) {
@@ -310,7 +307,7 @@ static void watch_control(struct cn_detector *d, cn_ns now)
 	if (d->ping == CN_PING_ANSWERED && now >= d->pinged_at + PING_INTERVAL_MIN) {
 		d->ping = CN_PING_DUE;
 		d->pinged_at = now;
-	} else if (d->ping == CN_PING_SENT && !CN_MUTANT(hang_unnoticed) &&
+	} else if (d->ping == CN_PING_SENT &&
 		   now + cn_detector_tick(d) >= d->pinged_at + CN_MAX(d->silence_ns, least)) {
 		d->ping = CN_PING_TIMED_OUT;
 		d->stats.control_hung++;

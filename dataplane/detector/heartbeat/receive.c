@@ -6,7 +6,6 @@
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/ending.h"
 #include "dataplane/detector/heartbeat/listen.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -127,8 +126,7 @@ static bool check_order(
 	struct cn_detector_node *node = &d->node[idx];
 	cn_ns limit = 2 * d->conf.interval_ns;
 
-	if (node->head.incarnation == 0 || h->seq - node->head.seq < UINT32_MAX / 2 ||
-		CN_MUTANT(late_heartbeat_counts)) {
+	if (node->head.incarnation == 0 || h->seq - node->head.seq < UINT32_MAX / 2) {
 		return true;
 	}
 	if (node->behind_at <= node->heartbeat_at || now - node->behind_at > limit) {
@@ -253,8 +251,7 @@ static enum cn_verdict on_ended(struct cn_detector *d, const struct cn_ended *m,
 	if (m->incarnation == CN_ENDED_PROBE) {
 		d->node[idx].n_watch_probes++;
 	} else if (d->node[idx].head.incarnation != 0 &&
-		   (m->incarnation == d->node[idx].head.incarnation ||
-			   CN_MUTANT(any_incarnation))) {
+		   m->incarnation == d->node[idx].head.incarnation) {
 		cn_ending_hear(d, idx, m->clean, now);
 	}
 	return CN_OK;

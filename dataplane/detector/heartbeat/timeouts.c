@@ -4,8 +4,6 @@
  */
 #include "dataplane/detector/heartbeat/timeouts.h"
 
-#include "rings/base/mutant.h"
-
 /** No peer shortens our timeout below so many of our heartbeat intervals. */
 #define INTERVALS_MIN 10u
 /** Well below the shortest time for which Totem waits for a token. */
@@ -32,7 +30,7 @@ cn_ns cn_timeouts_silence(const struct cn_detector *d)
 	if (silence == 0 || d->has_unconfigured_members) {
 		return d->conf.short_patience_ns;
 	}
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(patient_alone); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		if (i == d->me || !d->node[i].member) {
 			continue;
 		}
@@ -46,7 +44,7 @@ cn_ns cn_timeouts_lease(const struct cn_detector *d)
 {
 	cn_ns lease = cn_timeouts_silence(d);
 
-	for (uint32_t i = 0; i < d->n && !CN_MUTANT(proposal_keeps_lease); i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		if (i != d->me && d->node[i].chosen) {
 			lease = cn_ns_min(lease, cn_timeouts_patience_of(d, i));
 		}

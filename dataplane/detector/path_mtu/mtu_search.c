@@ -6,7 +6,6 @@
 #include "dataplane/detector/path_mtu/mtu_search.h"
 
 #include "dataplane/detector/path_mtu/path_wire.h"
-#include "rings/base/mutant.h"
 
 /** Tries of the first length: most misses are losses, and not worth a search. */
 #define FIRST_TRIES 3u
@@ -59,15 +58,13 @@ bool cn_mtu_search_next(struct cn_mtu_search *s, uint32_t arrived)
 	}
 	if (s->missed == s->passed + 1) {
 		s->len = s->missed;
-		if (CN_MUTANT(loss_shrinks_frames) ||
-			s->misses >= (s->passed == s->mtu ? WIDER_TRIES : CN_MTU_SEARCH_MISSES)) {
+		if (s->misses >= (s->passed == s->mtu ? WIDER_TRIES : CN_MTU_SEARCH_MISSES)) {
 			s->mtu = s->passed;
 			return false;
 		}
 		return true;
 	}
-	if (s->len == first && s->missed == first && s->misses < FIRST_TRIES &&
-		!CN_MUTANT(loss_shrinks_frames)) {
+	if (s->len == first && s->missed == first && s->misses < FIRST_TRIES) {
 		return true;
 	}
 	s->len = (CN_MAX(s->passed, CN_PATH_MTU_MIN - 1) + s->missed) / 2;

@@ -7,7 +7,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/path_mtu/path_mtu.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 /** A path is checked at most once in so many heartbeat intervals. */
@@ -260,7 +259,7 @@ void cn_path_mtu_check(struct cn_detector *d, uint32_t node, cn_ns now)
 {
 	uint32_t idx = cn_detector_index(d, node);
 
-	if (idx != d->n && d->node[idx].probe.sent_at == 0 && !CN_MUTANT(stall_not_probed)) {
+	if (idx != d->n && d->node[idx].probe.sent_at == 0) {
 		d->node[idx].probe.multicast = d->conf.multicast && d->node[idx].multicast_at != 0;
 		begin(d, &d->node[idx], now);
 	}

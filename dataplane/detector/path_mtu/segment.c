@@ -7,7 +7,6 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/path_mtu/path_mtu.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -40,7 +39,7 @@ void cn_path_mtu_split(struct cn_detector *d, const struct cn_frame *f, uint32_t
 	struct cn_segment m = {.nodeid = d->conf.me};
 	uint32_t n;
 
-	if (f->total <= limit || f->total > CN_FRAME_MAX || CN_MUTANT(long_frames_stuck)) {
+	if (f->total <= limit || f->total > CN_FRAME_MAX) {
 		return;
 	}
 	n = list_receivers(d, to, ring);

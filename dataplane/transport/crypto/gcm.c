@@ -9,7 +9,6 @@
 #include "dataplane/transport/crypto/gcm_keys.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
-#include "rings/base/mutant.h"
 
 #include <endian.h>
 #include <string.h>
@@ -121,9 +120,6 @@ bool cn_gcm_update(struct cn_gcm *s, cn_ns now)
 
 void cn_gcm_restart(struct cn_gcm *s, cn_ns now)
 {
-	if (CN_MUTANT(gcm_survives_restore)) {
-		return;
-	}
 	s->mode = CN_GCM_IDLE;
 	memset(s->slot, 0, sizeof(s->slot));
 
@@ -182,8 +178,7 @@ bool cn_gcm_read_offer(const struct cn_gcm *s, struct cn_gcm_peer *p, const uint
 bool cn_gcm_is_agreed(const struct cn_gcm *s, const struct cn_gcm_peer *p)
 {
 	return s->mode == CN_GCM_SEALING && p->sealing &&
-	       (p->acknowledged[s->current] == s->slot[s->current].salt[0] ||
-		       CN_MUTANT(gcm_unacknowledged));
+	       p->acknowledged[s->current] == s->slot[s->current].salt[0];
 }
 
 enum cn_gcm_state cn_gcm_state_of(const struct cn_gcm *s, const struct cn_gcm_peer *p)

@@ -6,7 +6,6 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 /** A pong is late after two round-trip times and this much more. */
@@ -61,7 +60,7 @@ static uint32_t best_of(uint32_t set, const struct cn_links_conf *conf)
 /** @return 0 for a sound link, 1 for one that awaits pong_count pongs, more by its loss */
 static uint32_t rank_of(const struct cn_knet_link *l)
 {
-	if (l->loss.lossy && !CN_MUTANT(lossy_link_used)) {
+	if (l->loss.lossy) {
 		return 2 + cn_knet_loss_percent(&l->loss, RANK_PINGS) / RANK_STEP;
 	}
 	return l->up ? 0 : 1;
@@ -241,8 +240,7 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 			other->ping_at = cn_ns_min(other->ping_at, now);
 		}
 		/* The second unanswered ping is sent when the first is late. */
-		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at &&
-				  !CN_MUTANT(late_link_kept);
+		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at;
 	}
 	cn_knet_linkstate_choose(s, conf);
 	return true;

@@ -5,7 +5,6 @@
 #include "dataplane/transport/knet/mtu.h"
 
 #include "rings/base/bits.h"
-#include "rings/base/mutant.h"
 
 /** A round is repeated with twice the timeout until that has reached this. */
 #define TIMEOUT_MAX CN_SEC(1)
@@ -38,8 +37,7 @@ enum cn_knet_mtu_step cn_knet_mtu_on_reply(struct cn_knet_mtu *m, uint16_t id, c
 	if (!m->searching || (id != m->id && id != m->id + 1)) {
 		return CN_KNET_MTU_WAIT;
 	}
-	if (cn_mtu_search_next(
-		    &m->search, id == m->id || CN_MUTANT(short_probe_proves) ? m->search.len : 0)) {
+	if (cn_mtu_search_next(&m->search, id == m->id ? m->search.len : 0)) {
 		return next_round(m, now);
 	}
 	m->searching = false;

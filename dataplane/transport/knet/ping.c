@@ -6,7 +6,6 @@
 #include "dataplane/transport/knet/state.h"
 
 #include "dataplane/transport/knet/offer.h"
-#include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
 /** What the driver has left is offered again after so long. */

@@ -5,8 +5,6 @@
  */
 #include "dataplane/transport/knet/reassembly.h"
 
-#include "rings/base/mutant.h"
-
 #include <string.h>
 
 /** @return the slot of that message, which is new if there was none */
@@ -48,7 +46,7 @@ static enum cn_verdict store(struct cn_knet_partial *m, uint8_t *buf, const stru
 	if (last_at + CN_MAX(last_len, 1u) > CN_KNET_MESSAGE_MAX) {
 		return CN_DROP_LONG;
 	}
-	if (m->size != size && !CN_MUTANT(last_fragment_stays)) {
+	if (m->size != size) {
 		memmove(buf + last_at, buf, m->last_len);
 	}
 	memcpy(buf + (size_t)size * (d->fragment - 1u), d->payload, d->len);

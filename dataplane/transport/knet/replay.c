@@ -4,8 +4,6 @@
  */
 #include "dataplane/transport/knet/replay.h"
 
-#include "rings/base/mutant.h"
-
 #include <string.h>
 
 #define WORD_BITS 64u
@@ -58,9 +56,6 @@ static bool echoes(const struct cn_knet_packet *pong, uint64_t nonce, cn_ns limi
 {
 	cn_ns sent_at;
 
-	if (CN_MUTANT(old_pong_proves)) {
-		return true;
-	}
 	memcpy(&sent_at, pong->ping.echo + CN_REPLAY_CLOCK_AT, sizeof(sent_at));
 	return nonce != 0 &&
 	       memcmp(pong->ping.echo + CN_REPLAY_NONCE_AT, &nonce, sizeof(nonce)) == 0 &&
@@ -77,8 +72,7 @@ static bool is_for(const struct cn_knet_packet *packet, uint32_t me)
 static bool is_as_proven(const struct cn_replay *r, const struct cn_knet_packet *packet)
 {
 	return packet->has_trailer
-		       ? r->state == CN_REPLAY_EPOCH &&
-				 (r->epoch == packet->trailer.epoch || CN_MUTANT(any_epoch))
+		       ? r->state == CN_REPLAY_EPOCH && r->epoch == packet->trailer.epoch
 		       : r->state == CN_REPLAY_PLAIN;
 }
 
@@ -176,8 +170,7 @@ enum cn_replay_verdict cn_replay_check(struct cn_replay *r, const struct cn_knet
 		!echoes(packet, r->previous, limit, now)) {
 		return CN_REPLAY_STALE;
 	}
-	v = packet->has_trailer && !CN_MUTANT(counter_unchecked) ? check_counter(r, packet, now)
-								 : CN_REPLAY_ACCEPT;
+	v = packet->has_trailer ? check_counter(r, packet, now) : CN_REPLAY_ACCEPT;
 	if (v == CN_REPLAY_ACCEPT) {
 		r->heard_at = now;
 	}

@@ -10,7 +10,6 @@
 #include "dataplane/transport/knet/seal.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 /** A batch that fills the cipher's lanes takes no further frame beyond so many bytes. */
 #define BATCH_FULL 65000u
@@ -195,8 +194,7 @@ static void spread_retransmission(struct cn_knet *k, const struct cn_knet_kept *
 	struct cn_knet_peer *p = cn_knet_peer(k, m->to);
 
 	if (p == NULL || (p->links.configured & (p->links.configured - 1)) == 0 ||
-		k->conf.mode == CN_LINK_ACTIVE || !is_retransmission(k, m) ||
-		CN_MUTANT(lossy_link_used)) {
+		k->conf.mode == CN_LINK_ACTIVE || !is_retransmission(k, m)) {
 		return;
 	}
 	for (uint32_t set = p->links.configured & ~links_for(k, p); set != 0;) {

@@ -4,15 +4,13 @@
  */
 #include "dataplane/transport/knet/window.h"
 
-#include "rings/base/mutant.h"
-
 #include <string.h>
 
 #define CYCLE (UINT64_C(1) << 16)
 
 void cn_knet_window_clear(struct cn_knet_window *w)
 {
-	w->empty = !CN_MUTANT(restart_unnoticed);
+	w->empty = true;
 }
 
 static void advance(struct cn_knet_window *w, uint64_t by)
@@ -51,8 +49,7 @@ uint64_t cn_knet_window_admit(struct cn_knet_window *w, uint16_t seq, cn_ns now)
 		behind = 0;
 	}
 	position = w->newest - behind;
-	if ((w->delivered[position % CN_KNET_WINDOW / 64] >> position % 64 & 1) != 0 &&
-		!CN_MUTANT(link_copies_pass)) {
+	if ((w->delivered[position % CN_KNET_WINDOW / 64] >> position % 64 & 1) != 0) {
 		return 0;
 	}
 	w->news_at = now;

@@ -19,7 +19,6 @@
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/socket.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -386,8 +385,7 @@ static void asked(
  */
 static bool is_peers_end(const struct cn_rdma_cm *m, const struct cn_rdma_link *l)
 {
-	return (!l->watched || CN_MUTANT(rdma_disconnect_is_crash)) && !m->port->iwarp &&
-	       !cn_rdma_auth_required(m->t);
+	return !l->watched && !m->port->iwarp && !cn_rdma_auth_required(m->t);
 }
 
 static void link_event(

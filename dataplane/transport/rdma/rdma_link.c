@@ -13,7 +13,6 @@
 #include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <string.h>
@@ -109,8 +108,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 	if (used) {
 		p->link = NULL;
 	}
-	if (l->bulk.link != NULL && !CN_MUTANT(rdma_bulk_outlives_main) &&
-		cn_rdma_states_poll(l->bulk.link, CN_RDMA_LIFE_END)) {
+	if (l->bulk.link != NULL && cn_rdma_states_poll(l->bulk.link, CN_RDMA_LIFE_END)) {
 		stop(t, l->bulk.link);
 	}
 	stop(t, l);
@@ -119,8 +117,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 
 void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (end(t, l) && (!t->conf.detector || CN_MUTANT(rdma_failure_suspects)) &&
-		!cn_rdma_auth_required(t)) {
+	if (end(t, l) && !t->conf.detector && !cn_rdma_auth_required(t)) {
 		suspect(t, l->node);
 	}
 }
@@ -264,9 +261,7 @@ static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
 	t->link[l->sq.serial % CN_RDMA_LINKS] = NULL;
 	cn_rdma_link_drop_pieces(t, l);
 	cn_rdma_sq_drop(t, &l->sq);
-	if (!CN_MUTANT(rdma_own_queue_lost)) {
-		cn_rdma_rq_reclaim_link(t, l);
-	}
+	cn_rdma_rq_reclaim_link(t, l);
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_FREE, l);
 }
 
@@ -509,8 +504,7 @@ int cn_rdma_link_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t
 	/* The manager may skip this list for a newer one that has the node again. It would then
 	 * keep a connection that this thread has forgotten, and never make another. */
 	for (uint32_t k = 0; k < n_old; k++) {
-		if (old[k].link != NULL && cn_rdma_link_peer(t, old[k].node) == NULL &&
-			!CN_MUTANT(rdma_removed_link_kept)) {
+		if (old[k].link != NULL && cn_rdma_link_peer(t, old[k].node) == NULL) {
 			(void)end(t, old[k].link);
 		}
 	}

@@ -11,7 +11,6 @@
 #include "dataplane/transport/rdma/rdma_port.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
-#include "rings/base/mutant.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -257,8 +256,7 @@ cn_ns cn_rdma_qp_keep(struct cn_rdma_cm *m, cn_ns now)
 		if (l == NULL || l->stage != CN_RDMA_DRAINING) {
 			continue;
 		}
-		if (waits && !l->drained && l->deadline > now &&
-			!CN_MUTANT(rdma_closes_undrained)) {
+		if (waits && !l->drained && l->deadline > now) {
 			at = cn_ns_min(at, l->deadline);
 			continue;
 		}

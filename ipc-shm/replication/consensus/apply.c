@@ -26,7 +26,7 @@ void cn_durable_discard_state(struct cn_durable *d)
 bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
 {
 	/* With syncs, a disk must have fallen back, and this may be the last copy. */
-	if (!d->config.no_sync && !CN_MUTANT(durable_truncates_committed) &&
+	if (!d->config.no_sync &&
 		(d->log.safe > index || d->log.committed > index || cn_durable_held(d) > index)) {
 		cn_durable_diverged(d);
 		return false;
@@ -224,7 +224,7 @@ static void begin_restore(struct cn_durable *d)
 		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
 	/* The snapshot may hold own writes, which then never come through apply(). */
-	while (d->window.n_done < d->window.n_ever_sent && !CN_MUTANT(durable_resends_blindly)) {
+	while (d->window.n_done < d->window.n_ever_sent) {
 		cn_durable_finish_write(d, CS_ERR_FAILED_OPERATION);
 	}
 	if (!cn_durable_alive(d)) {
@@ -293,8 +293,7 @@ static bool has_kept(const struct cn_durable *d, const struct cn_snapshot_info *
 		return false;
 	}
 	return d->apply.skip_to != 0 ||
-	       ((s->flags & CN_SNAPSHOT_EXTERNAL) &&
-		       (cn_durable_is_sole_voter(d) || CN_MUTANT(durable_trusts_index_0)));
+	       ((s->flags & CN_SNAPSHOT_EXTERNAL) && cn_durable_is_sole_voter(d));
 }
 
 /** The state is stale, or older than the directory's snapshot. */
@@ -307,7 +306,7 @@ static void renew(struct cn_durable *d)
 
 	/* No peer's snapshot has come, and the program's refusal may have passed. */
 	if (a->rejected && d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d) &&
-		!CN_MUTANT(durable_rejects_for_good) && cn_durable_reached(d, a->retry_at)) {
+		cn_durable_reached(d, a->retry_at)) {
 		a->rejected = d->receiver.wanted = false;
 	}
 	if ((s->flags & CN_SNAPSHOT_SERVICE) && !cn_durable_expect_service(d, kept)) {

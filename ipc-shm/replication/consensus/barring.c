@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/consensus/barring.h"
 
 #include "rings/base/bits.h"
-#include "rings/base/mutant.h"
 
 static uint32_t count(uint32_t set)
 {
@@ -18,9 +17,7 @@ uint32_t cn_barring_witnesses(const struct cn_barring_facts *f)
 {
 	uint32_t witnesses = f->voters & ~f->self & ~f->wrong_state;
 
-	if (!CN_MUTANT(fitness_outvoted_acquits)) {
-		witnesses &= ~f->outvoted;
-	}
+	witnesses &= ~f->outvoted;
 	return witnesses;
 }
 
@@ -57,8 +54,7 @@ bool cn_barring_could_outvote(const struct cn_barring_facts *f, uint32_t witness
 {
 	const uint32_t n = count(witnesses & cn_barring_witnesses(f));
 
-	return 2 * n > count(f->voters) && (n >= 2 || CN_MUTANT(fitness_one_witness_suffices)) &&
-	       is_unrefuted(f);
+	return 2 * n > count(f->voters) && n >= 2 && is_unrefuted(f);
 }
 
 /**
@@ -71,11 +67,10 @@ enum cn_outvoted cn_barring_next(const struct cn_barring_facts *f, enum cn_outvo
 	if (cn_barring_could_outvote(f, f->against)) {
 		return CN_OUTVOTED_NOW;
 	}
-	if (!is_unrefuted(f) && !CN_MUTANT(fitness_never_refuted)) {
+	if (!is_unrefuted(f)) {
 		return CN_OUTVOTED_NEVER;
 	}
-	return own == CN_OUTVOTED_EARLIER && (f->differing & cn_barring_witnesses(f)) != 0 &&
-			       !CN_MUTANT(fitness_own_restart_acquits)
+	return own == CN_OUTVOTED_EARLIER && (f->differing & cn_barring_witnesses(f)) != 0
 		       ? CN_OUTVOTED_NOW
 		       : own;
 }
@@ -88,7 +83,7 @@ enum cn_outvoted cn_barring_next(const struct cn_barring_facts *f, enum cn_outvo
  */
 static bool leaves_every_majority_a_server(uint32_t voters, uint32_t barred)
 {
-	return 2 * count(voters & barred) <= count(voters) || CN_MUTANT(fitness_bars_majority);
+	return 2 * count(voters & barred) <= count(voters);
 }
 
 /**

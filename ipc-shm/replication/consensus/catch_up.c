@@ -49,8 +49,7 @@ void cn_durable_mismatch(struct cn_durable *d)
 static bool contradicts_base(const struct cn_durable *d, const struct cn_log_point *point)
 {
 	return point->index == d->history.base.index &&
-	       !cn_durable_same_point(point, &d->history.base) &&
-	       !CN_MUTANT(durable_base_unchecked);
+	       !cn_durable_same_point(point, &d->history.base);
 }
 
 static void begin_search(struct cn_durable *d)
@@ -87,7 +86,7 @@ static void narrow(struct cn_durable *d, bool equal)
 	struct cn_durable_catch_up *c = &d->catch_up;
 
 	cn_assert(c->match == CN_MATCH_PROBING && c->lo < c->probe.index && c->probe.index < c->hi);
-	if (equal || CN_MUTANT(durable_keeps_conflict)) {
+	if (equal) {
 		c->lo = c->probe.index;
 	} else {
 		d->log.diverged |= c->probe.index <= irrevocable(d);
@@ -127,7 +126,7 @@ static void search(struct cn_durable *d)
 
 	cn_assert(c->match == CN_MATCH_SEARCHING && c->lo < c->hi);
 	/* An earlier probe may be trimmed, and a snapshot then replace committed entries unseen. */
-	if (irrevocable(d) < c->hi && !CN_MUTANT(durable_search_skips_commit)) {
+	if (irrevocable(d) < c->hi) {
 		index = CN_MAX(index, irrevocable(d));
 	}
 	if (c->hi == c->lo + 1) {
@@ -264,9 +263,7 @@ static void ask(struct cn_durable *d)
 		if (!cn_durable_reached(d, c->deadline)) {
 			return;
 		}
-		if (!CN_MUTANT(durable_donor_kept)) {
-			cn_durable_change_donor(d);
-		}
+		cn_durable_change_donor(d);
 	}
 	donor = cn_durable_choose_donor(d, index, CN_DUTY_VOTE);
 	if (donor == NULL) {

@@ -142,7 +142,7 @@ static bool has_majority(const struct cn_comparison *c, uint64_t value)
 		n += r->omission == CN_OMISSION_NONE && r->reply.value == value &&
 		     cn_durable_is_voter(&c->voters, r->id);
 	}
-	return 2 * n > c->voters.n || CN_MUTANT(durable_any_digest_wins);
+	return 2 * n > c->voters.n;
 }
 
 static void note_difference(

@@ -15,7 +15,6 @@
 #include "ipc-shm/replication/consensus/spans.h"
 #include "ipc-shm/replication/consensus/versions.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -163,7 +162,7 @@ static inline bool cn_durable_same_point(const struct cn_log_point *a, const str
 /** Of two logs, the one whose last entry has the higher epoch is later, and then the longer. */
 static inline bool cn_durable_is_later(const struct cn_log_point *a, const struct cn_log_point *b)
 {
-	if (a->epoch != b->epoch && !CN_MUTANT(durable_longest_log_wins)) {
+	if (a->epoch != b->epoch) {
 		return a->epoch > b->epoch;
 	}
 	return a->index > b->index;

@@ -49,7 +49,7 @@ void cn_durable_place_check(struct cn_durable *d, const struct cn_durable_check_
 
 void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m)
 {
-	if (!cn_durable_in_direct_epoch(d) || CN_MUTANT(direct_check_by_ring)) {
+	if (!cn_durable_in_direct_epoch(d)) {
 		cn_durable_place_check(d, &m->check);
 		return;
 	}
@@ -63,8 +63,7 @@ void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m)
 
 static enum cn_digest_result take(struct cn_durable *d, struct cn_durable_digest *r)
 {
-	const bool is_there = cn_durable_same_point(&d->apply.point, &r->point) ||
-			      CN_MUTANT(durable_digests_at_once);
+	const bool is_there = cn_durable_same_point(&d->apply.point, &r->point);
 
 	if (cn_durable_held(d) > r->point.index) {
 		return CN_DIGEST_SKIPPED;
@@ -116,8 +115,7 @@ static void merge(
 {
 	const bool is_later = !repeated || v->epoch > kept->epoch;
 
-	if (kept->difference == CN_DIFFERENCE_ODD && v->difference == CN_DIFFERENCE_UNDECIDED &&
-		!CN_MUTANT(fitness_undecided_acquits)) {
+	if (kept->difference == CN_DIFFERENCE_ODD && v->difference == CN_DIFFERENCE_UNDECIDED) {
 		/* A peer's repetition may follow an "equal" that this replica has missed. */
 		kept->epoch = repeated ? kept->epoch : v->epoch;
 	} else if (is_later || (v->epoch == kept->epoch && v->difference == CN_DIFFERENCE_ODD &&
@@ -221,7 +219,7 @@ void cn_durable_digest_tick(struct cn_durable *d)
 	}
 	/* Each replica that starts causes an election. */
 	if (all->n_verdicts != 0 && cn_durable_current(d) &&
-		all->repeated_epoch != d->election.epoch && !CN_MUTANT(durable_restart_acquits)) {
+		all->repeated_epoch != d->election.epoch) {
 		struct cn_durable_msg m = {.data = (const uint8_t *)all->verdicts,
 			.len = all->n_verdicts * sizeof *all->verdicts};
 

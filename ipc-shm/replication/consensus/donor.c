@@ -133,7 +133,7 @@ static void end_transfer(struct cn_durable *d)
 
 static bool may_donate(const struct cn_durable *d)
 {
-	return cn_durable_is_fit(d, CN_DUTY_SERVE) || CN_MUTANT(fitness_odd_donates);
+	return cn_durable_is_fit(d, CN_DUTY_SERVE);
 }
 
 static bool begin_transfer(struct cn_durable *d, struct cn_durable_peer *p)

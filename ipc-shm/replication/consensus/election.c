@@ -141,9 +141,8 @@ void cn_durable_on_answer(struct cn_durable *d, const struct cn_durable_msg *m)
 	struct cn_durable_ballot *b = &e->ballots[e->n_ballots];
 
 	if (!cn_durable_note_epoch(d, m->answer.epoch) || e->phase == CN_ELECTION_NONE ||
-		e->n_ballots == CN_DURABLE_PEERS_MAX ||
-		((m->answer.epoch != e->epoch || m->answer.proposer != e->proposer) &&
-			!CN_MUTANT(durable_any_answer_counts))) {
+		e->n_ballots == CN_DURABLE_PEERS_MAX || m->answer.epoch != e->epoch ||
+		m->answer.proposer != e->proposer) {
 		return;
 	}
 	e->n_ballots++;
@@ -174,7 +173,7 @@ static bool lacks_remembered_voter(const struct cn_durable *d)
 	for (uint32_t i = 0; i < voters->n; i++) {
 		cn_durable_add_id(here.ids, &here.n, voters->ids[i]);
 	}
-	return here.n != n_here && !CN_MUTANT(durable_founds_beside_known);
+	return here.n != n_here;
 }
 
 static bool may_found(const struct cn_durable *d)
@@ -195,8 +194,7 @@ static cn_ns time_to_hear_members(const struct cn_durable *d)
 	const uint64_t *remembered = d->reports.remembered.group;
 
 	return d->log.last.epoch == 0 && cn_durable_is_group(remembered) &&
-			       !cn_durable_same_group(remembered, d->log.state.group) &&
-			       !CN_MUTANT(durable_creates_beside_stalled)
+			       !cn_durable_same_group(remembered, d->log.state.group)
 		       ? CN_TIME_HEAR_OTHER_GROUP(d)
 		       : CN_TIME_HEAR_MEMBERS(d);
 }
@@ -215,10 +213,10 @@ static bool may_answer(struct cn_durable *d)
 	if (cn_durable_in_epoch(d) || !cn_durable_may_compete(d->log.stored.mark)) {
 		return true;
 	}
-	if (cn_durable_is_outdated(d) && !CN_MUTANT(durable_outdated_answers)) {
+	if (cn_durable_is_outdated(d)) {
 		return false;
 	}
-	if (!cn_durable_is_sole_voter(d) || CN_MUTANT(durable_sole_voter_hurries)) {
+	if (!cn_durable_is_sole_voter(d)) {
 		return true;
 	}
 	/* A created directory begins no group beside one that works. */
@@ -317,10 +315,8 @@ static void watch(struct cn_durable *d)
 		}
 		e->timeout = cn_ns_min(2 * e->timeout, CN_TIME_ELECTION_MAX(d));
 		e->deadline = d->now + e->timeout;
-		if (!CN_MUTANT(durable_never_times_out)) {
-			/* An ordered epoch has no sequencer, and only ends. */
-			cn_direct_depose(d, CN_ELECT_TIMEOUT);
-		}
+		/* An ordered epoch has no sequencer, and only ends. */
+		cn_direct_depose(d, CN_ELECT_TIMEOUT);
 	}
 	e->moved = false;
 	cn_durable_wake(d, e->deadline + allowance);
@@ -337,7 +333,7 @@ static bool can_date_epoch(const struct cn_durable *d)
 	return e->phase != CN_ELECTION_NONE && e->time_ns == 0 && e->highest == e->epoch &&
 	       e->proposer != d->host.incarnation &&
 	       (!e->ever_served || d->now - e->served_at > CN_TIME_UNDATED_EPOCH(d)) &&
-	       cn_durable_epoch_timestamp(d) != 0 && !CN_MUTANT(durable_undated_epoch);
+	       cn_durable_epoch_timestamp(d) != 0;
 }
 
 void cn_durable_advance_vote(struct cn_durable *d, enum cn_durable_vote from)

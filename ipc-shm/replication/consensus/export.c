@@ -10,7 +10,7 @@ static void keep_applied(struct cn_durable *d, const struct cn_store_request *r)
 	while (r->result == CN_STORE_OK && len < r->len) {
 		const struct cn_entry *e = (const void *)((const uint8_t *)r->buf + len);
 
-		if (e->index > d->service.read_limit && !CN_MUTANT(service_follows_uncommitted)) {
+		if (e->index > d->service.read_limit) {
 			break;
 		}
 		len += cn_entry_size(e->len);
@@ -45,14 +45,12 @@ void cn_durable_export_hold(struct cn_durable *d, uint64_t index)
  */
 static bool own_snapshot_is_next(const struct cn_durable *d)
 {
-	return !d->config.own_state && cn_durable_snapshot_is_due(d) &&
-	       (!d->snapshot.is_stuck || CN_MUTANT(room_keeps_backups_away));
+	return !d->config.own_state && cn_durable_snapshot_is_due(d) && !d->snapshot.is_stuck;
 }
 
 bool cn_durable_export_begin(struct cn_durable *d, struct cn_snapshot_info *ret)
 {
-	if (d->snapshot.reader != CN_READER_NONE ||
-		(!cn_durable_is_fit(d, CN_DUTY_VOUCH) && !CN_MUTANT(fitness_uncompared_backs_up)) ||
+	if (d->snapshot.reader != CN_READER_NONE || !cn_durable_is_fit(d, CN_DUTY_VOUCH) ||
 		own_snapshot_is_next(d)) {
 		return false;
 	}
@@ -83,8 +81,7 @@ uint64_t cn_durable_export_start(const struct cn_durable *d, uint64_t next, uint
 	const bool lacks_no_write = next > d->snapshot.delivered && next <= s->point.index &&
 				    (s->flags & CN_SNAPSHOT_SERVICE);
 
-	return lacks_no_write && (chain == 0 || chain == s->protocol[CN_SNAPSHOT_LAST_CHAIN] ||
-					 CN_MUTANT(follower_skips_any_history))
+	return lacks_no_write && (chain == 0 || chain == s->protocol[CN_SNAPSHOT_LAST_CHAIN])
 		       ? s->point.index + 1
 		       : next;
 }

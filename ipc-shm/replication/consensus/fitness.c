@@ -119,7 +119,7 @@ static bool has_sound_peer(
 
 		if (r != NULL && r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at &&
 			works(r) && !peer_has_finding(d, p)) {
-			return !CN_MUTANT(fitness_ignores_sound_peer);
+			return true;
 		}
 	}
 	return false;
@@ -215,7 +215,7 @@ static bool stored_state_differs(const struct cn_durable *d)
 	if (d->apply.phase != CN_STATE_WHOLE || d->apply.point.index < snapshot) {
 		return is_known;
 	}
-	if (CN_LIKELY(!has_own_finding(d)) || CN_MUTANT(fitness_snapshot_acquits)) {
+	if (CN_LIKELY(!has_own_finding(d))) {
 		return false;
 	}
 	return is_known || d->config.own_state || snapshot > d->spans.from ||

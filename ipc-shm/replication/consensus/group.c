@@ -24,10 +24,8 @@ void cn_durable_detach(struct cn_durable *d)
 void cn_durable_transitional(struct cn_durable *d)
 {
 	/* From here on, two sides of a partition may deliver different messages. */
-	if (!CN_MUTANT(durable_transitional_adds)) {
-		d->group.link = CN_LINK_TRANSITIONAL;
-		cn_durable_end_epoch(d);
-	}
+	d->group.link = CN_LINK_TRANSITIONAL;
+	cn_durable_end_epoch(d);
 }
 
 void cn_durable_regular(struct cn_durable *d)
@@ -123,8 +121,7 @@ bool cn_durable_is_foreign(const struct cn_durable *d, const struct cn_durable_h
 
 void cn_durable_meet_group(struct cn_durable *d, const uint64_t group[2])
 {
-	if (cn_durable_established(d) && cn_group_id_replaces(group, d->log.state.group) &&
-		!CN_MUTANT(durable_replaced_goes_on)) {
+	if (cn_durable_established(d) && cn_group_id_replaces(group, d->log.state.group)) {
 		cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
 			"`coronet replica recover` has replaced this directory's group");
 	}
@@ -186,8 +183,7 @@ void cn_durable_progress(
 		p->has_datagrams = (r.flags & CN_RECORD_HAS_DATAGRAMS) != 0;
 	}
 	/* The majority may be waiting for a transfer, or committing by a set beyond our head. */
-	if (cn_durable_in_direct_epoch(d) && r.epoch == d->election.epoch &&
-		!CN_MUTANT(direct_transfer_unseen)) {
+	if (cn_durable_in_direct_epoch(d) && r.epoch == d->election.epoch) {
 		cn_durable_note_progress(
 			d, r.n_served != p->record.n_served ||
 				   r.logged > CN_MAX(p->record.logged, d->history.head.index));
@@ -212,7 +208,7 @@ struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnati
  */
 bool cn_durable_awaits_twin(const struct cn_durable *d)
 {
-	if (CN_LIKELY(d->window.epoch != 0) || CN_MUTANT(fitness_twin_catches_up)) {
+	if (CN_LIKELY(d->window.epoch != 0)) {
 		return false;
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
@@ -273,15 +269,12 @@ struct cn_durable_peer *cn_durable_choose_donor(
 	 * until the next entry does not fit. Its entries and its state are then of an abandoned
 	 * branch.
 	 */
-	if (!CN_MUTANT(durable_forked_donor)) {
-		index = CN_MAX(index, d->history.base.index);
-	}
+	index = CN_MAX(index, d->history.base.index);
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
 
 		if (in_this_epoch(d, &p->record) && p->record.logged >= index &&
-			(duty == CN_DUTY_VOTE || cn_durable_may_take_state(d, p) ||
-				CN_MUTANT(fitness_any_donor))) {
+			(duty == CN_DUTY_VOTE || cn_durable_may_take_state(d, p))) {
 			d->catch_up.donor = p->incarnation;
 			return p;
 		}

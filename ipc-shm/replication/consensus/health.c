@@ -60,8 +60,7 @@ cn_ns cn_durable_disk_allowance(const struct cn_durable *d)
 
 cn_ns cn_durable_backoff(const struct cn_durable *d, uint32_t n_failures)
 {
-	return CN_TIME_CALLBACK_RETRY(d)
-	       << (CN_MUTANT(durable_no_backoff) ? 0 : CN_MIN(n_failures, BACKOFF_DOUBLINGS));
+	return CN_TIME_CALLBACK_RETRY(d) << CN_MIN(n_failures, BACKOFF_DOUBLINGS);
 }
 
 void cn_durable_note_callback(struct cn_durable *d, const char *failed)
@@ -142,11 +141,11 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 		d->config.service ? d->spans.n_changes + d->service.sessions.version : 0;
 	ret->unreached_node = d->direct.fallback.node;
 	ret->warning = slowness(d);
-	ret->is_copy &= ret->warning == CN_WARNING_NONE || CN_MUTANT(durable_slow_is_copy);
+	ret->is_copy &= ret->warning == CN_WARNING_NONE;
 	if (d->group.foreign_serves && cn_durable_serving(d)) {
 		ret->warning = CN_WARNING_TWO_GROUPS;
 	} else if (ret->difference != CN_DIFFERENCE_NONE ||
-		   (ret->replies.verdict == CN_REPLIES_DIFFER && !CN_MUTANT(spans_odd_is_copy))) {
+		   ret->replies.verdict == CN_REPLIES_DIFFER) {
 		ret->warning = CN_WARNING_DIFFERS;
 	} else if (ret->warning == CN_WARNING_NONE) {
 		ret->warning = lesser_warning(d, ret->skew_ns);

@@ -137,7 +137,7 @@ void cn_durable_history_tick(struct cn_durable *d)
 	/* A record can overtake the messages that it counts, and with them a change of the set. */
 	index = CN_MIN(index, h->head.index);
 	/* An earlier epoch's entry can still be replaced, until this epoch's first follows it. */
-	if (index > h->commit && (index > h->base.index || CN_MUTANT(durable_commits_old_epoch))) {
+	if (index > h->commit && index > h->base.index) {
 		h->commit = index;
 		cn_durable_note_progress(d, true);
 	}

@@ -57,18 +57,16 @@ void cn_durable_lower_safe(struct cn_durable *d, uint64_t index)
 		return;
 	}
 	/* Committed entries go only with a disk that has failed, or one that does not sync. */
-	cn_assert(d->log.phase == CN_LOG_LOADING || d->config.no_sync ||
-		  CN_MUTANT(durable_truncates_committed));
+	cn_assert(d->log.phase == CN_LOG_LOADING || d->config.no_sync);
 	d->log.safe = index;
 }
 
 /** The directory keeps this index, so that no later process removes those entries. */
 static uint64_t committed(const struct cn_durable *d)
 {
-	return d->config.no_sync || CN_MUTANT(durable_commit_unstored)
-		       ? 0
-		       : CN_MAX(d->log.committed, d->log.safe) |
-				 (d->log.diverged ? COMMITTED_DIVERGED : 0);
+	return d->config.no_sync ? 0
+				 : CN_MAX(d->log.committed, d->log.safe) |
+					   (d->log.diverged ? COMMITTED_DIVERGED : 0);
 }
 
 void cn_durable_diverged(struct cn_durable *d)
@@ -271,8 +269,7 @@ static void installed(struct cn_durable *d, const struct cn_store_request *r)
 	if (r->result == CN_STORE_OK) {
 		/* The log had another entry at the snapshot's point, so it is emptied. */
 		if (r->last.index <= log->last.index &&
-			!cn_durable_same_point(&r->last, &log->last) &&
-			!CN_MUTANT(durable_install_keeps_fork)) {
+			!cn_durable_same_point(&r->last, &log->last)) {
 			(void)revoke_behind(d, r->last.index - 1);
 		}
 		log->snapshot = d->snapshot.info;
@@ -411,8 +408,7 @@ static void update_state(struct cn_durable *d)
 	}
 	log->appending = true;
 	if (log->state.mark != CN_MARK_NONE && !cn_durable_awaits_twin(d) &&
-		(log->last.index > d->history.base.index ||
-			CN_MUTANT(durable_mark_cleared_early))) {
+		log->last.index > d->history.base.index) {
 		log->state.mark = CN_MARK_NONE;
 		log->n_failures = 0;
 		d->text[0] = '\0';
@@ -499,8 +495,7 @@ static bool trim(struct cn_durable *d)
 		return false;
 	}
 	if (d->retention.noted_for != index ||
-		(d->retention.noted_set != cn_durable_known_voters(d)->index &&
-			!CN_MUTANT(retention_misses_new_voter))) {
+		d->retention.noted_set != cn_durable_known_voters(d)->index) {
 		cn_durable_note_positions(d);
 	}
 	if (!ends_holds(d)) {
@@ -511,8 +506,7 @@ static bool trim(struct cn_durable *d)
 	if (index > log->trimmed) {
 		log->trimmed = log->io.request.index = index;
 		log->io.request.keep = d->config.retention;
-	} else if ((log->capped < log->snapshot.point.index || cap_of_holds(d) < log->cap) &&
-		   !CN_MUTANT(durable_holds_any_log)) {
+	} else if (log->capped < log->snapshot.point.index || cap_of_holds(d) < log->cap) {
 		/* A peer that never catches up must not fill this disk. */
 		log->capped = log->io.request.index = log->snapshot.point.index;
 		log->cap = log->io.request.keep = cap_of_holds(d);

@@ -71,14 +71,12 @@ uint64_t cn_durable_timestamp(const struct cn_durable *d)
 	const uint64_t majority = cn_durable_majority_clock(d, own);
 	const uint64_t distance = own > majority ? own - majority : majority - own;
 
-	return distance <= CN_TIME_CLOCK_TRUSTED(d) || CN_MUTANT(durable_own_clock) ? own
-										    : majority;
+	return distance <= CN_TIME_CLOCK_TRUSTED(d) ? own : majority;
 }
 
 uint64_t cn_durable_epoch_timestamp(const struct cn_durable *d)
 {
-	const bool confirmed =
-		hears_other_voter(d) || cn_durable_is_sole_voter(d) || CN_MUTANT(durable_own_clock);
+	const bool confirmed = hears_other_voter(d) || cn_durable_is_sole_voter(d);
 
 	return confirmed ? cn_durable_timestamp(d) : 0;
 }

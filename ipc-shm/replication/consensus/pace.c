@@ -26,8 +26,7 @@ static bool slice_is_over(struct cn_durable *d)
 	const cn_ns now = d->host.clock(d->host.env);
 
 	cn_meter_lap(d, now);
-	return now - d->pace.began >= CN_TIME_APPLY_SLICE(d) &&
-	       !CN_MUTANT(load_applies_without_end);
+	return now - d->pace.began >= CN_TIME_APPLY_SLICE(d);
 }
 
 bool cn_durable_pace_next(struct cn_durable *d)
@@ -109,9 +108,8 @@ static bool has_peer_that_lags(const struct cn_durable *d)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		const struct cn_durable_record *r = &d->group.peers[i].record;
 
-		if ((r->flags & CN_RECORD_LAGS) && (cn_durable_keeps_up(d, r->logged) ||
-							   CN_MUTANT(load_yields_to_hung_peer))) {
-			return !CN_MUTANT(load_ignores_peers);
+		if ((r->flags & CN_RECORD_LAGS) && cn_durable_keeps_up(d, r->logged)) {
+			return true;
 		}
 	}
 	return false;

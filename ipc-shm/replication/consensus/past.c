@@ -72,9 +72,7 @@ void cn_durable_store_past(struct cn_durable *d)
 	if (all_voters_have_caught_up(d)) {
 		d->past.kept.n_awaited = 0;
 	}
-	if (!CN_MUTANT(past_unstored)) {
-		copy_to_state(d);
-	}
+	copy_to_state(d);
 }
 
 void cn_durable_forget_epochs(struct cn_durable *d)
@@ -154,8 +152,7 @@ static bool refutes_log(const struct cn_durable *d, const struct cn_first_entry 
 	       (refutes_commit(first, &log->snapshot.point) ||
 		       refutes_commit(first, &d->apply.point) ||
 		       (committed == log->last.index && refutes_commit(first, &log->last)) ||
-		       ((committed >= first->index || CN_MUTANT(past_refutes_uncommitted)) &&
-			       is_too_early(&log->last, first)));
+		       (committed >= first->index && is_too_early(&log->last, first)));
 }
 
 /** Only a log with syncs and without a mark vouches for its commits. */
@@ -167,7 +164,7 @@ static bool keeps_commits(const struct cn_durable *d)
 /** A peer whose log has not reached the epoch's base may itself be of an abandoned branch. */
 bool cn_durable_past_shows_fork(const struct cn_durable *d)
 {
-	if (!cn_durable_in_epoch(d) || !keeps_commits(d) || CN_MUTANT(past_shows_no_fork)) {
+	if (!cn_durable_in_epoch(d) || !keeps_commits(d)) {
 		return false;
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
@@ -201,7 +198,7 @@ static void note_differences(struct cn_durable *d)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		n += !cn_durable_peer_is_fit(d, &d->group.peers[i], CN_DUTY_SERVE);
 	}
-	if (n > p->n_differing && !CN_MUTANT(past_forgets_differences)) {
+	if (n > p->n_differing) {
 		index = CN_MAX(index + 1, CN_MAX(d->history.head.index, d->log.last.index));
 	}
 	p->n_differing = n;

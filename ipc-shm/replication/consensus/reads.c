@@ -77,7 +77,7 @@ static bool is_confirmed(const struct cn_durable *d)
 
 		n += r != NULL && r->n_reads >= d->reads.rank;
 	}
-	return 2 * n > voters->n || CN_MUTANT(durable_reads_alone);
+	return 2 * n > voters->n;
 }
 
 void cn_durable_reads_tick(struct cn_durable *d)

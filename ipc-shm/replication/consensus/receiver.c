@@ -101,12 +101,12 @@ static void begin(struct cn_durable *d)
 		return;
 	}
 	/* The peers have trimmed the entries that differ, and a snapshot would replace the log. */
-	if (d->log.diverged && !CN_MUTANT(durable_snapshot_over_fork)) {
+	if (d->log.diverged) {
 		cn_durable_diverged(d);
 		return;
 	}
 	/* A replica that only lacks its state may yet find that its log has diverged. */
-	if (!cn_durable_is_compared(d) && !CN_MUTANT(durable_snapshot_before_search)) {
+	if (!cn_durable_is_compared(d)) {
 		return;
 	}
 	r->pull.min_index = CN_MAX(r->pull.min_index, d->log.snapshot.point.index);
@@ -145,11 +145,9 @@ static void go_on(struct cn_durable *d)
 			d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms) << r->n_timeouts);
 	}
 	if (cn_durable_reached(d, r->deadline)) {
-		r->n_timeouts +=
-			r->n_timeouts < DOUBLINGS_MAX && !CN_MUTANT(snapshot_donor_timeout_fixed);
+		r->n_timeouts += r->n_timeouts < DOUBLINGS_MAX;
 		cn_durable_receiver_give_up(d);
-	} else if (donor == NULL ||
-		   (!cn_durable_may_take_state(d, donor) && !CN_MUTANT(fitness_any_donor)) ||
+	} else if (donor == NULL || !cn_durable_may_take_state(d, donor) ||
 		   (r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
 		cn_durable_receiver_give_up(d);
 	} else if (limit >= r->pull.limit + CN_DURABLE_CHUNKS / 2 &&

@@ -46,8 +46,7 @@ void cn_durable_plan_recovery(
 	/* Further entries would hide that the program's state is ahead of the log. */
 	const bool repeated = (found->voters.flags & CN_VOTERS_RECOVERED) &&
 			      found->voters.index == found->last.index &&
-			      found->voters.ids[0] == found->state.replica &&
-			      !CN_MUTANT(durable_recovers_again);
+			      found->voters.ids[0] == found->state.replica;
 	struct cn_store_request store = {.op = CN_STORE_STATE, .state = found->state};
 
 	cn_assert(found->last.index != 0 && found->state.replica != 0);

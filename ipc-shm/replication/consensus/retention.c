@@ -16,8 +16,7 @@ uint64_t cn_durable_retention_limit(const struct cn_durable *d)
 	const struct cn_durable_retention *r = &d->retention;
 	const uint64_t state_len = d->config.own_state ? 0 : d->log.snapshot_len;
 
-	return CN_MIN(r->has_limit ? r->limit : state_len,
-		CN_MUTANT(retention_holds_all_room) ? UINT64_MAX : cn_durable_room_for_others(d));
+	return CN_MIN(r->has_limit ? r->limit : state_len, cn_durable_room_for_others(d));
 }
 
 static struct cn_durable_retained position_of(const struct cn_durable *d, uint32_t id)
@@ -62,15 +61,13 @@ void cn_durable_note_positions(struct cn_durable *d)
 
 void cn_durable_forget_positions(struct cn_durable *d)
 {
-	if (!CN_MUTANT(retention_stale_positions)) {
-		d->retention.n = 0;
-		d->retention.noted_for = 0;
-	}
+	d->retention.n = 0;
+	d->retention.noted_for = 0;
 }
 
 void cn_durable_release_voters(struct cn_durable *d)
 {
-	for (uint32_t i = 0; i < d->retention.n && !CN_MUTANT(retention_holds_on_full_disk); i++) {
+	for (uint32_t i = 0; i < d->retention.n; i++) {
 		d->retention.voters[i].next = 0;
 	}
 }
@@ -80,14 +77,14 @@ uint64_t cn_durable_unneeded_by_voters(const struct cn_durable *d)
 	const struct cn_durable_retention *r = &d->retention;
 	uint64_t index = UINT64_MAX;
 
-	if (cn_durable_retention_limit(d) == 0 || CN_MUTANT(durable_trims_for_absent)) {
+	if (cn_durable_retention_limit(d) == 0) {
 		return index;
 	}
 	for (uint32_t i = 0; i < r->n; i++) {
 		const uint64_t next = r->voters[i].next;
 
 		/* One whose next entry is gone needs a snapshot, whatever else is kept. */
-		if (next != 0 && (next >= d->log.first || CN_MUTANT(retention_holds_useless_log))) {
+		if (next != 0 && next >= d->log.first) {
 			index = CN_MIN(index, next - 1);
 		}
 	}

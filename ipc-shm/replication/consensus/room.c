@@ -70,7 +70,7 @@ bool cn_durable_room_is_short(const struct cn_durable *d)
 	/* Where not even the last snapshot would fit, an attempt would only fill the disk. */
 	return free_len(d) <= next_snapshot_len(d) + cn_durable_applied_log_len(d) / 2 &&
 	       d->room.capacity >= d->log.disk_len + d->log.snapshot_len &&
-	       snapshot_would_help(d) && !awaits_trim(&d->log) && !CN_MUTANT(room_snapshot_late);
+	       snapshot_would_help(d) && !awaits_trim(&d->log);
 }
 
 uint64_t cn_durable_room_for_others(const struct cn_durable *d)
@@ -85,8 +85,7 @@ uint64_t cn_durable_room_for_others(const struct cn_durable *d)
  */
 bool cn_durable_room_ends_holds(const struct cn_durable *d)
 {
-	return !d->config.own_state && !cn_durable_room_fits_snapshot(d) && !awaits_trim(&d->log) &&
-	       !CN_MUTANT(room_stays_with_holds);
+	return !d->config.own_state && !cn_durable_room_fits_snapshot(d) && !awaits_trim(&d->log);
 }
 
 /** Half of the budget is free at once, and the rest in step with the snapshot. */
@@ -111,15 +110,14 @@ static bool outruns_snapshot(struct cn_durable *d)
 static bool waits_in_vain(const struct cn_durable *d)
 {
 	return !cn_durable_room_fits_snapshot(d) && !awaits_trim(&d->log) &&
-	       (d->snapshot.file != CN_FILE_OPEN || d->snapshot.is_stuck) &&
-	       !CN_MUTANT(room_held_in_vain);
+	       (d->snapshot.file != CN_FILE_OPEN || d->snapshot.is_stuck);
 }
 
 bool cn_durable_room_holds_log(struct cn_durable *d)
 {
 	const bool is_whole = d->apply.phase == CN_STATE_WHOLE;
 
-	if (d->config.own_state || CN_MUTANT(room_log_takes_all) || waits_in_vain(d)) {
+	if (d->config.own_state || waits_in_vain(d)) {
 		return false;
 	}
 	if (d->snapshot.file == CN_FILE_OPEN ||
@@ -149,6 +147,5 @@ void cn_durable_room_note_wait(struct cn_durable *d, bool waits)
 		r->stalls_at = d->now + cn_durable_paced(d, CN_TIME_KEEP_UP(d));
 	}
 	r->stalls_at = waits ? r->stalls_at : 0;
-	r->is_stalled =
-		waits && cn_durable_reached(d, r->stalls_at) && !CN_MUTANT(room_wait_unreported);
+	r->is_stalled = waits && cn_durable_reached(d, r->stalls_at);
 }

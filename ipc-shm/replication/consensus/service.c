@@ -19,13 +19,12 @@ bool cn_durable_service_is_due(const struct cn_durable *d)
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
 		p < d->group.peers + d->group.n_peers; p++) {
-		if (!p->has_service && !CN_MUTANT(service_begins_beside_old)) {
+		if (!p->has_service) {
 			return false;
 		}
 	}
 	return cn_durable_known_voters(d)->n != 0 &&
-	       (cn_durable_voters_present(d) == cn_durable_known_voters(d)->n ||
-		       CN_MUTANT(service_begins_without_all));
+	       cn_durable_voters_present(d) == cn_durable_known_voters(d)->n;
 }
 
 void cn_durable_service_tick(struct cn_durable *d)
@@ -45,7 +44,7 @@ void cn_durable_service_tick(struct cn_durable *d)
 		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
 	/* A slow mirror must not keep the replica from its own snapshots, if those can fit. */
-	if (d->snapshot.reader == CN_READER_MIRROR && !CN_MUTANT(service_mirror_holds_log) &&
+	if (d->snapshot.reader == CN_READER_MIRROR &&
 		(d->apply.applied_len + d->log.padding >
 				d->service.export_base + cn_durable_hold_limit(d) ||
 			(cn_durable_room_is_short(d) && cn_durable_room_fits_snapshot(d)))) {
@@ -163,8 +162,7 @@ static bool is_stuck(const struct cn_durable *d)
 	const cn_ns waited = d->now - d->service.waits_since;
 	const cn_ns limit = CN_TIME_STUCK(d);
 
-	return waited > limit && waited > cn_durable_paced(d, limit) &&
-	       !CN_MUTANT(service_stuck_serves);
+	return waited > limit && waited > cn_durable_paced(d, limit);
 }
 
 struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
@@ -201,15 +199,13 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 
 	if (r == NULL) {
 		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id) &&
-		       (!p->has_fitness || cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE) ||
-			       CN_MUTANT(fitness_check_keeps_sessions));
+		       (!p->has_fitness || cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE));
 	}
 	/*
 	 * The reason decides, since release 0.5.0 serves although it differs. A report's age is
 	 * measured by the own reports, which a ring that stands still holds too.
 	 */
-	return (r->is_copy || r->has_clients) &&
-	       (r->reason != CORONET_REASON_DIFFERS || CN_MUTANT(fitness_odd_keeps_sessions)) &&
+	return (r->is_copy || r->has_clients) && r->reason != CORONET_REASON_DIFFERS &&
 	       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 }
 

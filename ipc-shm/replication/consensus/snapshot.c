@@ -210,8 +210,7 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 	}
 	/* A received snapshot is a second copy of a state that the program keeps itself. */
 	if (d->config.own_state && d->log.snapshot.point.index != 0 &&
-		!(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
-		!CN_MUTANT(durable_keeps_received)) {
+		!(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL)) {
 		return d->apply.last_write != 0 &&
 		       d->apply.point.index >= d->log.snapshot.point.index &&
 		       d->apply.point.index <= d->log.safe;
@@ -238,8 +237,7 @@ static void take_external(struct cn_durable *d)
 		s->info_len = d->apply.applied_len;
 		s->info_delivered = d->service.sessions.state.delivered;
 	}
-	if (d->apply.stored >= s->info.protocol[CN_SNAPSHOT_LAST_WRITE] ||
-		CN_MUTANT(durable_trims_unstored)) {
+	if (d->apply.stored >= s->info.protocol[CN_SNAPSHOT_LAST_WRITE]) {
 		cn_durable_file_begin(d, &s->info, false);
 		cn_durable_file_add(d, NULL, 0);
 	}
@@ -271,8 +269,7 @@ static void take(struct cn_durable *d)
  */
 static bool may_add_chunk(const struct cn_durable *d)
 {
-	const bool slow =
-		d->health.sync_ns >= CN_TIME_DISK_WAIT(d) && !CN_MUTANT(durable_chunks_delay_log);
+	const bool slow = d->health.sync_ns >= CN_TIME_DISK_WAIT(d);
 
 	return cn_durable_file_room(d) > (slow ? CN_DURABLE_CHUNKS - 1 : 0);
 }

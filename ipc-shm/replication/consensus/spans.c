@@ -155,7 +155,7 @@ void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sectio
 	offer(s, s->last - s->last % CN_SPAN_LEN, r);
 	offer_start(s, s->from, r);
 	offer_answer(s, r);
-	for (uint32_t i = 0; i < s->n_peers && !CN_MUTANT(spans_miss_the_replay); i++) {
+	for (uint32_t i = 0; i < s->n_peers; i++) {
 		offer_start(s, s->peers[i].heard.from, r);
 	}
 }

@@ -39,7 +39,7 @@ struct view {
 static bool agrees(const struct cn_durable_spans *s, const struct cn_spans_peer *p)
 {
 	return p->match == CN_SPANS_EQUAL &&
-	       (s->outvoted != CN_OUTVOTED_NOW || CN_MUTANT(fitness_restart_acquits) ||
+	       (s->outvoted != CN_OUTVOTED_NOW ||
 		       (p->equal.lo <= s->outvoted_in.lo && p->equal.hi >= s->outvoted_in.hi));
 }
 
@@ -123,8 +123,7 @@ static uint32_t same_as(
 		rest != 0 && leaders != 0; rest &= rest - 1) {
 		const int i = __builtin_ctz(rest);
 
-		if (deviation(v->peers[i], span) == leaders ||
-			CN_MUTANT(spans_majority_need_not_agree)) {
+		if (deviation(v->peers[i], span) == leaders) {
 			set |= 1u << i;
 		}
 	}
@@ -181,7 +180,7 @@ static struct cn_span weigh(struct cn_durable_spans *s, struct view *v)
 			search_evidence(v, p, &evidence);
 		}
 	}
-	s->asks = is_open && v->facts.against == 0 && !CN_MUTANT(spans_never_ask) ? latest.hi : 0;
+	s->asks = is_open && v->facts.against == 0 ? latest.hi : 0;
 	return v->facts.against != 0 ? evidence : latest;
 }
 
@@ -210,9 +209,6 @@ static bool is_pending(const struct cn_durable *d, const struct cn_barring_facts
 {
 	const struct cn_voters *voters = cn_durable_known_voters(d);
 
-	if (CN_MUTANT(spans_never_pending)) {
-		return false;
-	}
 	/* A replica that is still loading will be compared, unless a full disk keeps it back. */
 	if (d->spans.pending_until == 0) {
 		return cn_durable_reason(d) != CORONET_REASON_DISK_FULL;

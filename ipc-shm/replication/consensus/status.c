@@ -107,8 +107,7 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 {
 	const enum coronet_replica_reason reason = cn_durable_voter_reason(d);
 
-	return reason != CORONET_REASON_NONE || cn_durable_is_fit(d, CN_DUTY_SERVE) ||
-			       CN_MUTANT(fitness_odd_serves)
+	return reason != CORONET_REASON_NONE || cn_durable_is_fit(d, CN_DUTY_SERVE)
 		       ? reason
 		       : CORONET_REASON_DIFFERS;
 }

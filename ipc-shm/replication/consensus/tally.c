@@ -18,7 +18,7 @@ enum trust {
 
 static bool trusted(const struct cn_durable *d, const struct cn_durable_answer *a, enum trust trust)
 {
-	if (trust == ANY || CN_MUTANT(durable_marked_competes)) {
+	if (trust == ANY) {
 		return true;
 	}
 	return cn_durable_same_group(a->group, d->election.group) &&
@@ -89,7 +89,7 @@ static void decide(struct cn_durable *d, const struct cn_durable_answer *winner)
 				d); /* this replica has joined another group meanwhile */
 			return;
 		}
-		if (s->mark == CN_MARK_NONE && !CN_MUTANT(durable_empty_is_sound)) {
+		if (s->mark == CN_MARK_NONE) {
 			s->mark = CN_MARK_EMPTY;
 		}
 		/* Nothing shows that a state which the program has kept is of this history. */

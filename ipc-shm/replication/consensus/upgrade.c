@@ -38,8 +38,7 @@ void cn_durable_want_identities(struct cn_durable *d)
 static uint32_t old_peer(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
-		if (d->group.peers[i].spoke && !d->group.peers[i].has_upgrades &&
-			!CN_MUTANT(upgrade_beside_old)) {
+		if (d->group.peers[i].spoke && !d->group.peers[i].has_upgrades) {
 			return d->group.peers[i].id;
 		}
 	}
@@ -103,7 +102,7 @@ static bool needs_ranges(const struct cn_upgrade_plan *plan)
 /** The proposer knew the version only as of one epoch, and may have been away since. */
 static bool is_timely(const struct cn_durable *d, const struct cn_log_point *base)
 {
-	return base->epoch == d->election.plan.after || CN_MUTANT(upgrade_plan_outdated);
+	return base->epoch == d->election.plan.after;
 }
 
 bool cn_durable_awaits_ranges(const struct cn_durable *d, const struct cn_durable_answer *winner)
@@ -111,8 +110,7 @@ bool cn_durable_awaits_ranges(const struct cn_durable *d, const struct cn_durabl
 	const struct cn_durable_election *e = &d->election;
 	struct cn_durable_ids answered = {0};
 
-	if (!needs_ranges(&e->plan) || !is_timely(d, &winner->last) ||
-		CN_MUTANT(upgrade_by_majority)) {
+	if (!needs_ranges(&e->plan) || !is_timely(d, &winner->last)) {
 		return false;
 	}
 	for (const struct cn_durable_ballot *b = e->ballots; b < e->ballots + e->n_ballots; b++) {
@@ -147,8 +145,7 @@ static uint32_t judge_ranges(const struct cn_durable *d, const struct cn_voters 
 	}
 	for (const struct cn_durable_ballot *b = e->ballots; b < end; b++) {
 		if (cn_durable_is_voter(voters, b->id) &&
-			(to < b->range.min || to > b->range.max) &&
-			!CN_MUTANT(upgrade_ignores_ranges)) {
+			(to < b->range.min || to > b->range.max)) {
 			*ret_lacking = e->plan.flags & CN_UPGRADE_HIGHEST ? oldest : b;
 			return e->plan.from;
 		}
@@ -232,7 +229,7 @@ void cn_durable_upgrade_tick(struct cn_durable *d)
 		absent = cn_durable_has_opening(d) ? pursue(d) : 0;
 	} else if (lacks_identities(d) && cn_durable_has_opening(d) &&
 		   cn_sessions_begun(&d->service.sessions) && old_peer(d) == 0 &&
-		   (absent_voter(d) == 0 || CN_MUTANT(identities_begin_without_all))) {
+		   absent_voter(d) == 0) {
 		call_election(d);
 	}
 	if (v->upgrade.reply_is_due) {

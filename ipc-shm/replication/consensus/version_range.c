@@ -8,7 +8,7 @@
 bool cn_durable_expect_version(struct cn_durable *d, uint64_t version, enum cn_version_place place)
 {
 	if ((version < d->config.min_version || version > d->config.max_version) &&
-		cn_durable_alive(d) && !CN_MUTANT(version_outside_range)) {
+		cn_durable_alive(d)) {
 		d->versions.conflict = (struct cn_version_conflict){place, (uint32_t)version};
 		cn_durable_fail(d, CORONET_REASON_VERSION, "");
 	}
@@ -48,8 +48,7 @@ bool cn_durable_version_admits(struct cn_durable *d, const struct cn_entry *e)
 		return true;
 	}
 	/* Peers keep old entries behind their snapshots. Those must not keep a new replica out. */
-	if (version < d->config.min_version && d->versions.loaded == 0 &&
-		!CN_MUTANT(version_joiner_needs_old_rules)) {
+	if (version < d->config.min_version && d->versions.loaded == 0) {
 		if (cn_durable_serving(d) && d->log.snapshot.point.index < e->index) {
 			cn_durable_want_snapshot(d, CN_MAX(e->index, present_since(d)));
 		}
@@ -70,7 +69,7 @@ uint32_t cn_durable_version_flags(const struct cn_durable *d)
 
 bool cn_durable_version_suits(const struct cn_durable *d, const struct cn_durable_record *r)
 {
-	if (!(r->flags & CN_RECORD_UNCHECKED) || CN_MUTANT(version_adds_unchecked)) {
+	if (!(r->flags & CN_RECORD_UNCHECKED)) {
 		return true;
 	}
 	/* A group without versions does not wait until the new replica has loaded its state. */

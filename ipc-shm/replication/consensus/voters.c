@@ -89,8 +89,7 @@ static struct cn_voters requested_set(const struct cn_durable *d)
 		cn_durable_add_id(next.ids, &next.n, d->config_request.request.id);
 	}
 	/* While the new set is not committed, a later epoch may go on with the old one. */
-	next.flags =
-		next.n % 2 == 0 && !CN_MUTANT(durable_new_set_unflagged) ? CN_VOTERS_CHANGING : 0;
+	next.flags = next.n % 2 == 0 ? CN_VOTERS_CHANGING : 0;
 	return next;
 }
 
@@ -130,8 +129,7 @@ static bool majority_has(const struct cn_durable *d, const struct cn_voters *vot
 	for (uint32_t i = 0; i < voters->n; i++) {
 		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
 
-		n += r != NULL && ((r->logged >= index && cn_durable_keeps_up(d, r->logged)) ||
-					  CN_MUTANT(durable_change_unproven));
+		n += r != NULL && r->logged >= index && cn_durable_keeps_up(d, r->logged);
 	}
 	return 2 * n > voters->n;
 }
@@ -145,7 +143,7 @@ static enum cn_durable_outcome judge(
 	if (next->n == 0 || next->n == d->history.voters.n) {
 		return CN_DURABLE_LIMIT;
 	}
-	if (request->change == CN_DURABLE_ADD && !CN_MUTANT(durable_adds_absent)) {
+	if (request->change == CN_DURABLE_ADD) {
 		const struct cn_durable_record *r = cn_durable_record_of(d, request->id);
 
 		if (!progress_of(d, request->id, ret_index)) {
@@ -176,7 +174,7 @@ static void offer(struct cn_durable *d, const struct cn_voters *next)
 	 * An entry announces the change. It tells an even set that half of it no longer elects, and
 	 * shows whether the disks of the next set take writes: a set that cannot commit is final.
 	 */
-	if (!(now->flags & CN_VOTERS_CHANGING) && !CN_MUTANT(durable_change_unannounced)) {
+	if (!(now->flags & CN_VOTERS_CHANGING)) {
 		m.change.voters = *now;
 		m.change.voters.flags = CN_VOTERS_CHANGING;
 	} else if (!majority_has(d, next, now->index)) {
@@ -207,7 +205,7 @@ static void pursue(struct cn_durable *d)
 	if (cn_durable_is_voter(&h->voters, w->request.id) ==
 		(w->request.change == CN_DURABLE_ADD)) {
 		m.reply.outcome = settled ? CN_DURABLE_DONE : CN_DURABLE_UNDER_WAY;
-	} else if (settled || CN_MUTANT(durable_changes_overlap)) {
+	} else if (settled) {
 		struct cn_voters next = requested_set(d);
 
 		m.reply.outcome = judge(d, &next, &m.reply.index);
@@ -232,8 +230,7 @@ void cn_durable_voters_tick(struct cn_durable *d)
 	struct cn_durable_config_request *w = &d->config_request;
 
 	/* A follower may be behind the stream, and would reply for an earlier set. */
-	if (cn_durable_in_direct_epoch(d) && d->election.sequencer != d->host.incarnation &&
-		!CN_MUTANT(direct_follower_replies)) {
+	if (cn_durable_in_direct_epoch(d) && d->election.sequencer != d->host.incarnation) {
 		w->request.id = 0;
 		return;
 	}

@@ -57,10 +57,8 @@ void cn_durable_writes_tick(struct cn_durable *d)
 	if (w->epoch != d->election.epoch) {
 		w->epoch = d->election.epoch;
 		d->counters.resent += w->n_sent - w->n_done;
-		if (!CN_MUTANT(durable_never_resends)) {
-			w->unsent = w->ring.start;
-			w->n_sent = w->n_done;
-		}
+		w->unsent = w->ring.start;
+		w->n_sent = w->n_done;
 		w->n_delivered = w->n_sent;
 	}
 	while (w->n_sent < w->n_written && send_some(d)) {
@@ -95,7 +93,7 @@ static bool has_share(const struct cn_durable *d, const struct cn_service_op *op
 	if (op != NULL) {
 		return has_room(d, is_call(op) ? CN_MAX(cost, w->calls_cost) : cost);
 	}
-	if (cn_sessions_count(&d->service.sessions) == 0 || CN_MUTANT(load_program_takes_all)) {
+	if (cn_sessions_count(&d->service.sessions) == 0) {
 		return has_room(d, cost);
 	}
 	return has_room(d, cost + w->cost / 3) &&

@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/disk_log/ahead.h"
 
 #include "ipc-shm/replication/disk_log/store_parts.h"
-#include "rings/base/mutant.h"
 
 #include <stdlib.h>
 
@@ -33,8 +32,8 @@ struct cn_formatted *cn_store_format_ahead(struct cn_store *store, const void *e
 struct cn_sector *cn_ahead_take(
 	struct cn_formatted *batch, size_t len, uint32_t first, uint64_t chain)
 {
-	const bool fits = batch->len == len && batch->chain == chain &&
-			  (batch->sectors->first == first || CN_MUTANT(ahead_for_other_segment));
+	const bool fits =
+		batch->len == len && batch->chain == chain && batch->sectors->first == first;
 
 	batch->len = 0;
 	return fits ? batch->sectors : NULL;

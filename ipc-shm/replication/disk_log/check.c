@@ -6,7 +6,6 @@
  */
 #include "ipc-shm/replication/disk_log/store_parts.h"
 #include "ipc-shm/replication/disk_log/watermark.h"
-#include "rings/base/mutant.h"
 
 /** Appends wait for a check, so the segments of a longer log take turns. */
 #define SEGMENTS_PER_CHECK 64u
@@ -87,7 +86,7 @@ enum cn_io cn_store_check(struct cn_store *store)
 	if (!store->has_state) {
 		return CN_IO_OK;
 	}
-	io = CN_MUTANT(files_unchecked) ? CN_IO_OK : check_files(store, has_paused);
+	io = check_files(store, has_paused);
 	if (io != CN_IO_OK) {
 		return io;
 	}

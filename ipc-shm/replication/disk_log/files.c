@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/disk_log/log.h"
 #include "ipc-shm/replication/disk_log/store_parts.h"
 #include "ipc-shm/replication/disk_log/watermark.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -99,7 +98,7 @@ enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64
 enum cn_io cn_store_write_failed(struct cn_store *store, const char *file, uint64_t offset, int rc)
 {
 	cannot_at(store, file, offset, "write", rc);
-	return cn_store_is_shortage(-rc) && !CN_MUTANT(shortage_marks) ? CN_IO_FULL : CN_IO_ERROR;
+	return cn_store_is_shortage(-rc) ? CN_IO_FULL : CN_IO_ERROR;
 }
 
 enum cn_io cn_store_create_failed(struct cn_store *store, const char *file, int rc)

@@ -4,7 +4,6 @@
 
 #include "ipc-shm/replication/disk_log/xxh3.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -167,8 +166,7 @@ enum cn_sector_check cn_format_check_sector(
 	if (written_under == key) {
 		return CN_SECTOR_VALID;
 	}
-	return written_under == old_key && !CN_MUTANT(old_sectors_are_damage) ? CN_SECTOR_UNWRITTEN
-									      : CN_SECTOR_BAD;
+	return written_under == old_key ? CN_SECTOR_UNWRITTEN : CN_SECTOR_BAD;
 }
 
 uint64_t cn_format_chunk_checksum(const void *data, size_t len, uint64_t key)

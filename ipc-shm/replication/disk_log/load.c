@@ -10,7 +10,6 @@
 #include "ipc-shm/replication/disk_log/store_parts.h"
 #include "ipc-shm/replication/disk_log/watermark.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -231,7 +230,7 @@ static enum cn_io check_rest(struct load *load, const struct cn_segment *segment
 			load->files = CN_MAX(load->files, CN_FILES_TORN);
 		}
 	}
-	if (store->last.index < cn_watermark_index(store) && !CN_MUTANT(zeros_taken_as_torn)) {
+	if (store->last.index < cn_watermark_index(store)) {
 		return cn_store_say(store, CN_IO_GONE, file->name,
 			"offset %" PRIu64 ": %s in the place of the entries %" PRIu64
 			" to %" PRIu64,
@@ -372,7 +371,7 @@ static enum cn_io reopen_tail(struct load *load)
 	if (rc < 0) {
 		return cn_store_create_failed(store, store->tail.name, rc);
 	}
-	if (span != 0 && !CN_MUTANT(tail_not_rewritten)) {
+	if (span != 0) {
 		rc = store->fs->write(store->fs, store->tail.file, sectors, span, load->last_batch);
 		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
 	}
@@ -389,8 +388,7 @@ static enum cn_found_cache classify_cache(const struct cn_store *store)
 	if (!cn_watermark_is_unsynced(store)) {
 		return CN_CACHE_SYNCED;
 	}
-	return memcmp(store->state.state.boot, store->fs->boot, sizeof store->fs->boot) == 0 ||
-			       CN_MUTANT(reboot_unnoticed)
+	return memcmp(store->state.state.boot, store->fs->boot, sizeof store->fs->boot) == 0
 		       ? CN_CACHE_UNSYNCED
 		       : CN_CACHE_REBOOTED;
 }
@@ -435,7 +433,7 @@ static enum cn_io settle(struct load *load)
 		return io;
 	}
 	cn_watermark_set_unsynced(store, store->options.no_sync);
-	if (store->options.converts || CN_MUTANT(converts_unasked)) {
+	if (store->options.converts) {
 		store->state.version = CN_FORMAT_VERSION;
 	}
 	io = cn_store_write_state(store);
@@ -543,7 +541,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		return CN_IO_UNAVAILABLE;
 	}
 	/* Nothing is known of a spare's contents: file numbers, and so keys, can repeat. */
-	if (!store->options.read_only && !CN_MUTANT(spares_outlast_loading)) {
+	if (!store->options.read_only) {
 		cn_reuse_drop(store);
 	}
 	if (!store->has_state) {

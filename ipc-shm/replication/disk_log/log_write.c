@@ -7,7 +7,6 @@
 #include "ipc-shm/replication/disk_log/log.h"
 
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -110,7 +109,7 @@ static enum cn_io create_segment(struct cn_store *store, struct cn_segment *segm
 	memcpy(store->output, &header, sizeof header);
 	rc = rc < 0 ? rc : fs->write(fs, ret->file, store->output, CN_FS_BLOCK, 0);
 	rc = rc < 0 ? rc : fs->sync(fs, ret->file);
-	rc = rc < 0 || CN_MUTANT(names_unsynced) ? rc : fs->sync_names(fs);
+	rc = rc < 0 ? rc : fs->sync_names(fs);
 	if (rc < 0) {
 		cn_store_close_file(store, ret);
 		(void)fs->remove(fs, ret->name); /* or else the next loading does */
@@ -255,9 +254,7 @@ enum cn_io cn_log_append(struct cn_store *store, const struct cn_store_request *
 	rc = (store->options.no_sync ? store->fs->write : store->fs->write_synced)(store->fs,
 		store->tail.file, format(store, request, last.chain), span, store->tail_end);
 	if (rc < 0) {
-		if (!CN_MUTANT(refused_batch_overwritten)) {
-			cn_log_close_tail(store); /* the batch may be torn */
-		}
+		cn_log_close_tail(store);
 		return cn_store_write_failed(store, store->tail.name, store->tail_end, rc);
 	}
 	store->tail_end += span;

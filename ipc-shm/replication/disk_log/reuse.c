@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/disk_log/reuse.h"
 
 #include "ipc-shm/replication/disk_log/store_parts.h"
-#include "rings/base/mutant.h"
 
 /**
  * Earlier releases take old contents for damage. Without syncs most segments are deleted before
@@ -11,8 +10,8 @@
  */
 static bool reuses_segments(const struct cn_store *store)
 {
-	return (store->state.version >= CN_FORMAT_REUSE || CN_MUTANT(reuse_in_old_version)) &&
-	       !store->options.no_sync && store->state.replica != 0;
+	return store->state.version >= CN_FORMAT_REUSE && !store->options.no_sync &&
+	       store->state.replica != 0;
 }
 
 static bool has_room(const struct cn_store *store, uint64_t n_added)
@@ -22,7 +21,7 @@ static bool has_room(const struct cn_store *store, uint64_t n_added)
 	/* Pairs with the release in cn_reuse_prepare(). */
 	const uint64_t n_prepared = atomic_load_explicit(&spares->n_prepared, memory_order_acquire);
 
-	return (n_added - spares->n_taken < most || CN_MUTANT(reuse_unbounded)) &&
+	return n_added - spares->n_taken < most &&
 	       n_added - CN_MIN(spares->n_taken, n_prepared) < CN_SPARES_MAX;
 }
 
@@ -32,10 +31,8 @@ static bool has_room(const struct cn_store *store, uint64_t n_added)
  */
 static bool qualifies(const struct cn_store *store, const struct cn_segment *segment)
 {
-	return (segment->len == store->options.segment_len || CN_MUTANT(reuse_any_length)) &&
-	       (segment->stamp.len == segment->len || CN_MUTANT(reuse_of_cut_file)) &&
-	       (segment->clean_end != 0 || CN_MUTANT(reuse_of_earlier_run)) &&
-	       segment->len - segment->clean_end <= CN_BATCH_SPAN_MAX;
+	return segment->len == store->options.segment_len && segment->stamp.len == segment->len &&
+	       segment->clean_end != 0 && segment->len - segment->clean_end <= CN_BATCH_SPAN_MAX;
 }
 
 static void offer(struct cn_store *store, const struct cn_segment *segment)
@@ -63,7 +60,7 @@ void cn_reuse_offer(struct cn_store *store, size_t n)
 {
 	struct cn_spares *spares = &store->maintenance.spares;
 
-	for (size_t i = 0; i < n && (!spares->lacks_space || CN_MUTANT(spares_refill_disk)); i++) {
+	for (size_t i = 0; i < n && !spares->lacks_space; i++) {
 		offer(store, &store->segments[i]);
 	}
 	spares->lacks_space = false;
@@ -72,7 +69,7 @@ void cn_reuse_offer(struct cn_store *store, size_t n)
 static bool is_unchanged(
 	const struct cn_store *store, const char *name, const struct cn_spare_segment *spare)
 {
-	return cn_store_has_stamp(store, name, spare->stamp) || CN_MUTANT(reuse_of_changed_file);
+	return cn_store_has_stamp(store, name, spare->stamp);
 }
 
 /** A backup can link a spare at any time, and that leaves the stamp as it is. */
@@ -84,7 +81,7 @@ static bool has_one_name(struct cn_fs *fs, const char *name)
 	if (file >= 0) {
 		fs->close(fs, file);
 	}
-	return has_one || CN_MUTANT(reuse_of_linked_spare);
+	return has_one;
 }
 
 uint64_t cn_reuse_take(struct cn_store *store, const char *name)
@@ -149,18 +146,17 @@ bool cn_reuse_is_due(const struct cn_store *store)
 static int erase(struct cn_fs *fs, int file, const struct cn_spare_segment *spare)
 {
 	/* Or else a power failure could leave the erased file under the name of a segment. */
-	int rc = CN_MUTANT(reuse_name_unsynced) ? 0 : fs->sync_names(fs);
+	int rc = fs->sync_names(fs);
 
-	if (rc == 0 && !CN_MUTANT(reuse_keeps_header)) {
+	if (rc == 0) {
 		rc = fs->write(fs, file, cn_store_zeros(), CN_FS_BLOCK, 0);
 	}
 	for (uint64_t at = spare->end; rc == 0 && at < spare->stamp.len; at += CN_ZEROS_PER_STEP) {
 		const size_t len = (size_t)CN_MIN(spare->stamp.len - at, CN_ZEROS_PER_STEP);
 
-		rc = CN_MUTANT(reuse_keeps_rest) ? 0
-						 : fs->write(fs, file, cn_store_zeros(), len, at);
+		rc = fs->write(fs, file, cn_store_zeros(), len, at);
 	}
-	return rc < 0 || CN_MUTANT(reuse_zeros_unsynced) ? rc : fs->sync(fs, file);
+	return rc < 0 ? rc : fs->sync(fs, file);
 }
 
 /** @return false if the file must not be overwritten, or cannot be */
@@ -173,8 +169,7 @@ static bool prepare(struct cn_store *store, const char *name, struct cn_spare_se
 	if (file < 0) {
 		return false;
 	}
-	is_usable = is_unchanged(store, name, spare) &&
-		    (!fs->has_second_name(fs, file) || CN_MUTANT(reuse_of_linked_file)) &&
+	is_usable = is_unchanged(store, name, spare) && !fs->has_second_name(fs, file) &&
 		    erase(fs, file, spare) == 0;
 	spare->stamp = cn_store_stamp(store, file);
 	fs->close(fs, file);

@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/disk_log/snapshot.h"
 
 #include "ipc-shm/replication/disk_log/log.h"
-#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -204,7 +203,7 @@ enum cn_io cn_snapshot_commit(struct cn_store *store)
 		return io;
 	}
 	rc = write_chunk(store, "", 0);
-	rc = rc < 0 || CN_MUTANT(snapshot_unsynced) ? rc : store->fs->sync(store->fs, file);
+	rc = rc < 0 ? rc : store->fs->sync(store->fs, file);
 	rc = rc < 0 ? rc : store->fs->sync_names(store->fs);
 	if (rc < 0) {
 		return give_up(store, rc);

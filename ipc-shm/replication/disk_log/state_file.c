@@ -10,7 +10,6 @@
 
 #include "ipc-shm/replication/disk_log/watermark.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -177,7 +176,7 @@ static bool is_of_other_copy(struct cn_store *store, const char *name)
 		   cn_format_check_header(&header, CN_FILE_SEGMENT) == CN_HEADER_VALID &&
 		   header.salt != store->state.salt && store->state.mark != CN_MARK_NONE;
 	store->fs->close(store->fs, file);
-	return is_other && !CN_MUTANT(mirror_copies_confused);
+	return is_other;
 }
 
 /** A received snapshot has emptied the log. Its old segments may be left, but none continues it. */
@@ -255,16 +254,12 @@ static int check_age(struct cn_store *store, const struct listing *listing)
 	}
 	if (store->state.number < store->watermark.record.state_number) {
 		store->state.number = store->watermark.record.state_number;
-		if (!CN_MUTANT(old_state_trusted)) {
-			search.io = CN_IO_DAMAGE;
-		}
+		search.io = CN_IO_DAMAGE;
 	}
 	if (store->damaged) {
 		return 0;
 	}
-	rc = CN_MUTANT(later_segments_deleted)
-		     ? 0
-		     : store->fs->list(store->fs, search_later_segment, &search);
+	rc = store->fs->list(store->fs, search_later_segment, &search);
 	if (rc < 0) {
 		search.io = cn_store_cannot(store, CN_IO_UNAVAILABLE, NULL, "list", rc);
 	}
@@ -354,7 +349,7 @@ int cn_store_read_state(struct cn_store *store)
 	if (listing.has_state_file) {
 		rc = read_state_file(store);
 	}
-	if (rc == 0 && store->last_written.number != 0 && !CN_MUTANT(deleted_state_forgotten)) {
+	if (rc == 0 && store->last_written.number != 0) {
 		rc = recall(store);
 	}
 	if (rc < 0 || store->has_state) {
@@ -446,7 +441,5 @@ enum cn_io cn_store_write_state(struct cn_store *store)
 		store->last_written = store->state;
 	}
 	/* After a refusal either state may be on the disk, and only loading tells which. */
-	return io == CN_IO_FULL && store->has_state && !CN_MUTANT(refused_state_kept)
-		       ? CN_IO_UNAVAILABLE
-		       : io;
+	return io == CN_IO_FULL && store->has_state ? CN_IO_UNAVAILABLE : io;
 }

@@ -7,7 +7,6 @@
 #include "ipc-shm/replication/disk_log/store_parts.h"
 #include "ipc-shm/replication/disk_log/watermark.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -186,8 +185,7 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 	case CN_STORE_READ:
 		return cn_log_read(store, request);
 	case CN_STORE_SNAPSHOT_BEGIN:
-		if (store->fs->free_space(store->fs) < request->keep &&
-			!CN_MUTANT(room_spares_stay)) {
+		if (store->fs->free_space(store->fs) < request->keep) {
 			cn_reuse_drop(store);
 		}
 		return cn_snapshot_begin(store, &request->snapshot);
@@ -231,7 +229,7 @@ static enum cn_io perform(struct cn_store *store, struct cn_store_request *reque
 			       : cn_watermark_write(store, false);
 	}
 	/* A log that fell back to an earlier set of voters could elect with too few. */
-	if (store->options.no_sync && !CN_MUTANT(voters_unsynced)) {
+	if (store->options.no_sync) {
 		io = cn_log_sync(store);
 	}
 	return io != CN_IO_OK ? io : cn_watermark_write(store, true);
@@ -249,7 +247,7 @@ static enum cn_store_result fail(struct cn_store *store, enum cn_store_mark mark
 	char cause[CN_STORE_TEXT_MAX];
 
 	store->loaded = false;
-	if (mark == CN_MARK_NONE || store->options.read_only || CN_MUTANT(failure_unmarked)) {
+	if (mark == CN_MARK_NONE || store->options.read_only) {
 		return CN_STORE_FAILED;
 	}
 	store->owed = mark;
@@ -286,8 +284,7 @@ static enum cn_store_result result_of(struct cn_store *store, enum cn_io io)
 
 static bool lacks_space(const struct cn_store *store)
 {
-	return (store->error == ENOSPC || store->error == EDQUOT) && !store->options.read_only &&
-	       !CN_MUTANT(spares_fill_disk);
+	return (store->error == ENOSPC || store->error == EDQUOT) && !store->options.read_only;
 }
 
 void cn_store_execute(struct cn_store *store, struct cn_store_request *request)

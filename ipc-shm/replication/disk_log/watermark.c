@@ -3,7 +3,6 @@
 #include "ipc-shm/replication/disk_log/watermark.h"
 
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <errno.h>
 
@@ -43,7 +42,7 @@ int cn_watermark_read(struct cn_store *store)
 
 	watermark->word =
 		cn_watermark_is_unsynced(store) ? fs->map_word(fs, key_of(store), false) : NULL;
-	if (watermark->word != NULL && !CN_MUTANT(lost_cache_unnoticed)) {
+	if (watermark->word != NULL) {
 		merge_log_end(store, atomic_load_explicit(watermark->word, memory_order_relaxed));
 	}
 	file = fs->open(fs, CN_WATERMARK_FILE, 0);
@@ -123,7 +122,7 @@ enum cn_io cn_watermark_write(struct cn_store *store, bool sync)
 		rc = fs->write(
 			fs, watermark->file, &watermark->record, sizeof watermark->record, 0);
 	}
-	if (rc == 0 && sync && !CN_MUTANT(watermark_unsynced)) {
+	if (rc == 0 && sync) {
 		rc = fs->sync(fs, watermark->file);
 	}
 	watermark->is_written = rc == 0;

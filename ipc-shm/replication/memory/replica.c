@@ -42,7 +42,7 @@ void cn_replica_init(struct cn_replica *r, const struct coronet_replica_config *
 		.applied = config->state_index,
 		.confirmed = config->state_index,
 		.own = {.replicas = config->replicas,
-			.voter = config->bootstrap || CN_MUTANT(restarted_replica_votes),
+			.voter = config->bootstrap,
 			.complete = true,
 			.after_0_2 = true,
 			.backlog = config->backlog,
@@ -59,9 +59,7 @@ void cn_replica_detach(struct cn_replica *r)
 	if (r->member) {
 		cn_replica_step_down(r);
 	}
-	if (!CN_MUTANT(detached_replica_votes)) {
-		r->own.voter = false;
-	}
+	r->own.voter = false;
 	memset(&r->view, 0, sizeof r->view);
 	r->view.decide_at = CN_NEVER;
 	r->n_peers = 0;
@@ -150,8 +148,7 @@ void cn_replica_catch_up(struct cn_replica *r, uint64_t index)
 /** A confirmed write has reached every member, but a witness does not hold the state before it. */
 static bool can_acknowledge(const struct cn_replica *r)
 {
-	return r->current &&
-	       (cn_replica_majority_is_current(r) || CN_MUTANT(witness_counts_as_copy));
+	return r->current && cn_replica_majority_is_current(r);
 }
 
 void cn_replica_finish_writes(struct cn_replica *r, uint64_t number, cs_error_t result)
@@ -255,7 +252,7 @@ void cn_replica_event(struct cn_replica *r, const struct coronet_event *e, bool 
 	} else if (e->type == CORONET_VIEW) {
 		cn_replica_primary_view(r, e);
 	}
-	if ((e->confirmed || CN_MUTANT(unconfirmed_write_done)) && can_acknowledge(r)) {
+	if (e->confirmed && can_acknowledge(r)) {
 		r->confirmed = r->applied;
 		cn_replica_finish_writes(r, r->n_delivered, CS_OK);
 	}

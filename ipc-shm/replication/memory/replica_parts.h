@@ -4,7 +4,6 @@
 #define CN_REPLICA_PARTS_H
 
 #include "ipc-shm/replication/memory/replica.h"
-#include "rings/base/mutant.h"
 
 /** @return whether id is this replica. @role owner */
 static inline bool cn_replica_is_self(const struct cn_replica *r, struct coronet_member id)

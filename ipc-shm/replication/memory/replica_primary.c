@@ -79,7 +79,7 @@ static bool keep_members(struct cn_replica *r, const struct coronet_view *v)
 		}
 	}
 	r->n_peers = n;
-	return has_state && (is_majority(r, n) || CN_MUTANT(minority_stays_primary));
+	return has_state && is_majority(r, n);
 }
 
 void cn_replica_step_down(struct cn_replica *r)

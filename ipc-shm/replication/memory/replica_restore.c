@@ -65,8 +65,7 @@ static bool unstage(struct cn_replica *r)
 void cn_replica_restore_begin(struct cn_replica *r)
 {
 	cn_assert(!r->rx.staging && r->rx.staged_len == 0);
-	r->rx.staging = r->own.complete && r->applied != 0 && !cn_replica_majority_is_current(r) &&
-			!CN_MUTANT(second_copy_dropped) && !CN_MUTANT(state_dropped_early);
+	r->rx.staging = r->own.complete && r->applied != 0 && !cn_replica_majority_is_current(r);
 	if (!r->rx.staging) {
 		drop_state(r);
 	}

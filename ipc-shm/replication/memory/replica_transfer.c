@@ -48,7 +48,7 @@ bool cn_replica_transfer_holds(const struct cn_replica *r, size_t cost)
 		const struct cn_replica_peer *p = &r->peers[i];
 
 		if (p->loading && worst > p->limit && r->now < p->expires) {
-			return !CN_MUTANT(full_backlog_ignored);
+			return true;
 		}
 	}
 	return false;
@@ -86,8 +86,7 @@ static void begin_snapshot(struct cn_replica *r, struct cn_replica_peer *receive
 static bool send_chunks(struct cn_replica *r, const struct cn_replica_peer *receiver)
 {
 	while (r->tx.active && r->error == CS_OK &&
-		(r->tx.n_sent - r->tx.n_acked < CN_REPLICA_CHUNK_WINDOW ||
-			CN_MUTANT(chunk_window_ignored))) {
+		r->tx.n_sent - r->tx.n_acked < CN_REPLICA_CHUNK_WINDOW) {
 		if (r->tx.len < 0) {
 			r->tx.len = r->config.snapshot_read(r->config.context, r->host.chunk);
 		}
@@ -251,7 +250,7 @@ static cn_ns receiver_tick(struct cn_replica *r)
 	if (r->current) {
 		return CN_NEVER;
 	}
-	if (r->now >= r->rx.deadline && !CN_MUTANT(donor_never_replaced)) {
+	if (r->now >= r->rx.deadline) {
 		cn_replica_transfer_retry(r, 0);
 	}
 	if (r->rx.state == CN_REPLICA_IDLE && r->now >= r->rx.deadline) {
@@ -374,8 +373,7 @@ void cn_replica_transfer_view(struct cn_replica *r, bool new_ring)
 		if (new_ring) {
 			p->expires = r->now + r->timeout;
 		}
-		if (p->loading && find_member(r, p->donor) == NULL &&
-			!CN_MUTANT(donor_never_replaced)) {
+		if (p->loading && find_member(r, p->donor) == NULL) {
 			p->loading = false;
 			if (cn_replica_is_self(r, p->id)) {
 				cn_replica_transfer_retry(r, 0);

@@ -101,11 +101,8 @@ static enum admission judge(const struct cn_service_connection *c)
 	}
 	/* While the replica yields, only lone calls come here, and one may go beyond the allowance.
 	 */
-	if (n_all >= s->standing.allowance + s->standing.yields && !CN_MUTANT(load_admits_all)) {
+	if (n_all >= s->standing.allowance + s->standing.yields) {
 		return WAITS_FOR_REPLICA;
-	}
-	if (CN_MUTANT(load_ignores_replies)) {
-		return ADMITTED;
 	}
 	if (n_own != 0 ? (n_own + 1) * c->reserve > own_room
 		       : expected > CN_MIN(own_room, group_room(c)) && !is_last_resort) {
@@ -210,7 +207,7 @@ void cn_server_admit(struct cn_server *s)
 		}
 		if (admission != ADMITTED || c->requests.len == 0) {
 			cn_server_delist_counted(&s->n_requesting, &c->requesting);
-		} else if (!CN_MUTANT(load_first_takes_all)) {
+		} else {
 			cn_list_del(&c->requesting);
 			cn_list_add_tail(&s->requesting, &c->requesting);
 		}

@@ -120,10 +120,8 @@ cs_error_t cn_service_client_follow_after(
 {
 	struct cn_service_follower follower = {.mode = CN_FOLLOWER_WRITES, .next = index + 1};
 
-	if (!CN_MUTANT(failover_position_is_index)) {
-		follower.last = (struct cn_log_point){.index = index, .chain = chain};
-		follower.write_chain = chain;
-	}
+	follower.last = (struct cn_log_point){.index = index, .chain = chain};
+	follower.write_chain = chain;
 	return index != 0 && index < CORONET_FOLLOW_NEW - 1 ? follow(c, &follower)
 							    : CS_ERR_INVALID_PARAM;
 }

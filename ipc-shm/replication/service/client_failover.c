@@ -48,9 +48,7 @@ static cn_ns jitter(const struct cn_service_client *c, cn_ns time)
 static bool awaits_snapshot(const struct cn_service_client *c)
 {
 	return c->phase == CN_PHASE_READY &&
-	       (c->follower.mode == CN_FOLLOWER_SNAPSHOT ||
-		       c->follower.mode == CN_FOLLOWER_CHUNKS) &&
-	       !CN_MUTANT(snapshot_retried_for_ever);
+	       (c->follower.mode == CN_FOLLOWER_SNAPSHOT || c->follower.mode == CN_FOLLOWER_CHUNKS);
 }
 
 /** A slow path gets more time, but a dead address must not use up the session's. */
@@ -115,8 +113,7 @@ static bool note_refusal(struct cn_service_client *c, cn_ns now, cs_error_t erro
 {
 	c->refusal = error;
 	c->refused_at = c->n_refusals++ != 0 ? c->refused_at : now;
-	return c->n_refusals >= CN_MAX(c->n_addresses, REFUSALS_MIN) ||
-	       CN_MUTANT(failover_one_refusal_is_final);
+	return c->n_refusals >= CN_MAX(c->n_addresses, REFUSALS_MIN);
 }
 
 static bool half_refuse(const struct cn_service_client *c)
@@ -166,8 +163,7 @@ static bool is_final(struct cn_service_client *c, cn_ns now, cs_error_t error)
 static cn_ns backoff(const struct cn_service_client *c)
 {
 	const cn_ns longest = cn_ns_min(
-		CN_CLIENT_FIRST_BACKOFF << (CN_MUTANT(failover_no_backoff) ? 0 : doublings(c)),
-		CN_CLIENT_LONGEST_BACKOFF(timeout_of(c)));
+		CN_CLIENT_FIRST_BACKOFF << doublings(c), CN_CLIENT_LONGEST_BACKOFF(timeout_of(c)));
 
 	return longest - jitter(c, longest);
 }
@@ -248,7 +244,7 @@ void cn_service_client_hang_up(struct cn_service_client *c, cn_ns now, enum cn_s
 static void time_out(struct cn_service_client *c, cn_ns now)
 {
 	const bool suspects = c->phase == CN_PHASE_READY && c->queries.n_done < c->queries.n_made &&
-			      !has_backlog(c) && !CN_MUTANT(failover_query_retried_for_ever);
+			      !has_backlog(c);
 
 	c->follower.n_timeouts += awaits_snapshot(c);
 	cn_service_client_lose(c, now, CS_ERR_TRY_AGAIN, CN_CLIENT_NO_ANSWER);
@@ -299,8 +295,7 @@ cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now)
 
 	if (cn_service_client_is_up(c) && (c->input.failed || c->output.failed)) {
 		lose(c, now, CS_ERR_NO_MEMORY, "there is no memory for the frames");
-	} else if (cn_service_client_is_up(c) && now >= c->deadline &&
-		   !CN_MUTANT(service_client_waits)) {
+	} else if (cn_service_client_is_up(c) && now >= c->deadline) {
 		time_out(c, now);
 	}
 	if (c->phase == CN_PHASE_WAITING && now >= c->deadline) {

@@ -10,8 +10,7 @@
 static enum cn_service_goodbye judge_group(
 	const struct cn_service_client *c, const struct cn_service_welcome *w)
 {
-	if (c->group_name[0] != '\0' && memcmp(w->name, c->group_name, sizeof w->name) != 0 &&
-		!CN_MUTANT(failover_any_group)) {
+	if (c->group_name[0] != '\0' && memcmp(w->name, c->group_name, sizeof w->name) != 0) {
 		return CN_GOODBYE_OTHER_GROUP;
 	}
 	if (c->n_connections == 0 || memcmp(w->group, c->welcome.group, sizeof w->group) == 0) {

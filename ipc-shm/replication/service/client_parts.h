@@ -5,7 +5,6 @@
 
 #include "ipc-shm/replication/service/client.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -20,7 +19,7 @@ static inline bool cn_service_client_expects_input(const struct cn_service_clien
 /** A client without a session loses nothing by noticing a failure only behind its backlog. */
 static inline bool cn_service_client_reads_ahead(const struct cn_service_client *c)
 {
-	return c->session != 0 && !c->is_told_the_end && !CN_MUTANT(failover_backlog_is_life);
+	return c->session != 0 && !c->is_told_the_end;
 }
 
 /** @return whether an event is due that no frame stands for: a DONE, or a query's failure. */

@@ -64,8 +64,7 @@ static bool counts(struct cn_server *s, struct cn_service_session *session, cn_n
 		local->has_spoken = false;
 		local->silence = 0;
 	}
-	if (cn_durable_peer_serves(s->replica, session->state.owner) ||
-		CN_MUTANT(service_orphans_stay)) {
+	if (cn_durable_peer_serves(s->replica, session->state.owner)) {
 		local->owner_serves_for += step;
 		return false;
 	}
@@ -99,14 +98,13 @@ static bool sweep_session(
 	/* A replica that was frozen must first read what its clients have sent meanwhile. */
 	const cn_ns step = cn_ns_min(
 		elapsed, CN_MAX(s->host.limits.sweep, CN_SERVER_SILENCE_STEP_MAX(timeout)));
-	const bool may_be_queueing = s->n_crowd_sweeps != 0 && local->connection == NULL &&
-				     !CN_MUTANT(load_crowd_expires);
+	const bool may_be_queueing = s->n_crowd_sweeps != 0 && local->connection == NULL;
 
 	cn_assert(local->connection == NULL || (is_own && local->connection->session == session));
 	if (cn_server_must_revoke(s, session)) {
 		return may_end && cn_server_end_session(s, session, CORONET_SESSION_REVOKED);
 	}
-	if (!s->standing.serves && !CN_MUTANT(service_outage_counts)) {
+	if (!s->standing.serves) {
 		return false;
 	}
 	if (!counts(s, session, step)) {
@@ -123,15 +121,13 @@ static bool sweep_session(
 void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed)
 {
 	/* Thousands of handshakes take seconds before the first of their ATTACHes shows. */
-	const bool is_crowded =
-		s->n_returned >= CROWD_RETURNED ||
-		(s->n_orphans >= CROWD_ORPHANS && !CN_MUTANT(load_crowd_unforeseen));
+	const bool is_crowded = s->n_returned >= CROWD_RETURNED || s->n_orphans >= CROWD_ORPHANS;
 	uint64_t n_ends = 0;
 
 	s->n_crowd_sweeps =
 		is_crowded ? CN_SERVER_CROWD_SWEEPS : s->n_crowd_sweeps - (s->n_crowd_sweeps != 0);
 	s->n_returned = s->n_orphans = 0;
-	if (s->standing.serves && !CN_MUTANT(service_restore_resets_silence)) {
+	if (s->standing.serves) {
 		resume_silences(s);
 	}
 	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {

@@ -77,7 +77,7 @@ static void start(struct cn_service_connection *c)
 	struct cn_snapshot_info info;
 
 	if (feed->may_skip && feed->next != CORONET_FOLLOW_OLDEST &&
-		feed->next < cn_server_oldest(s) && !CN_MUTANT(follower_never_skips)) {
+		feed->next < cn_server_oldest(s)) {
 		const uint64_t next = cn_durable_export_start(s->replica, feed->next, feed->chain);
 
 		first = feed->next = next >= cn_server_oldest(s) ? next : feed->next;
@@ -221,7 +221,7 @@ void cn_server_feed(struct cn_server *s)
 	bool is_exporting = false;
 	cn_ns began = CN_NEVER;
 
-	if (cn_sessions_upgraded(s->sessions) && !CN_MUTANT(upgrade_feeds_old_followers)) {
+	if (cn_sessions_upgraded(s->sessions)) {
 		refuse_old_followers(s);
 	}
 	if (s->log_read_at != CN_NEVER && cn_durable_exported_log(s->replica) != NULL) {

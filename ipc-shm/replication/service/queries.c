@@ -17,8 +17,7 @@ static bool is_answerable(const struct cn_service_connection *c)
 	const struct cn_server *s = c->server;
 
 	return c->queries.len != 0 && cn_server_has_room(c) && !c->is_unlisted &&
-	       (q->read <= s->standing.n_reads_done || CN_MUTANT(service_stale_query)) &&
-	       (q->n_requests <= c->n_reported || CN_MUTANT(service_query_overtakes));
+	       q->read <= s->standing.n_reads_done && q->n_requests <= c->n_reported;
 }
 
 void cn_server_consider_queries(struct cn_service_connection *c)
@@ -71,8 +70,7 @@ static struct cn_service_connection *next_in_turn(struct cn_server *s, cn_ns now
 	uint32_t n = 0;
 
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->answerable, answerable) {
-		if (best->query_at <= now || n++ == SEARCH_MAX ||
-			CN_MUTANT(load_queries_by_count)) {
+		if (best->query_at <= now || n++ == SEARCH_MAX) {
 			break;
 		}
 		best = c->query_at < best->query_at ? c : best;
@@ -94,8 +92,7 @@ void cn_server_answer(struct cn_server *s)
 	cn_ns now;
 
 	if (cn_list_empty(&s->answerable) || !s->standing.is_fit ||
-		(has_other_work(s) && !CN_MUTANT(load_queries_first) &&
-			!cn_server_reached(s, s->queries_at))) {
+		(has_other_work(s) && !cn_server_reached(s, s->queries_at))) {
 		return;
 	}
 	now = began = cn_server_clock(s);

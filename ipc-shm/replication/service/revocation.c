@@ -40,11 +40,11 @@ void cn_server_set_access(struct cn_server *s, const struct cn_access *access)
 		const bool has_session =
 			c->phase == CN_CONNECTION_ATTACHING || c->phase == CN_CONNECTION_ATTACHED;
 
-		if (has_session && !CN_MUTANT(access_serves_until_the_end)) {
+		if (has_session) {
 			/* Its rights change now, and the session's end follows with a commit. */
 			(void)cn_server_authorize(c);
 			cn_server_notify(c, false);
-		} else if (c->phase == CN_CONNECTION_WELCOMED && !CN_MUTANT(access_keeps_readers) &&
+		} else if (c->phase == CN_CONNECTION_WELCOMED &&
 			   cn_server_authorize(c) != CN_GOODBYE_NONE) {
 			cn_server_goodbye(c, CN_GOODBYE_UNLISTED);
 		}
@@ -55,8 +55,7 @@ bool cn_server_must_revoke(struct cn_server *s, struct cn_service_session *sessi
 {
 	struct cn_service_session_local *local = &session->local;
 
-	if (s->access == NULL || session->identity.name[0] == '\0' ||
-		CN_MUTANT(access_never_revokes)) {
+	if (s->access == NULL || session->identity.name[0] == '\0') {
 		return false;
 	}
 	if (local->access_serial != s->access_serial) {
@@ -67,12 +66,10 @@ bool cn_server_must_revoke(struct cn_server *s, struct cn_service_session *sessi
 	if (local->may_write || !s->standing.serves) {
 		return false;
 	}
-	if (session->state.owner == s->standing.incarnation ||
-		CN_MUTANT(access_stale_rules_revoke)) {
+	if (session->state.owner == s->standing.incarnation) {
 		return true;
 	}
-	if (cn_durable_peer_serves(s->replica, session->state.owner) ||
-		CN_MUTANT(access_spares_orphans)) {
+	if (cn_durable_peer_serves(s->replica, session->state.owner)) {
 		local->n_unlisted_sweeps = 0;
 		return false;
 	}

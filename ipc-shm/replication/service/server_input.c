@@ -54,7 +54,7 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 		if (s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS) {
 			return STALLED;
 		}
-		c->lingers = !CN_MUTANT(load_refusal_attracts);
+		c->lingers = true;
 		return refuse(c, CN_GOODBYE_NOT_READY);
 	}
 	s->n_clients++;
@@ -107,8 +107,7 @@ static bool may_queue(const struct cn_service_connection *c)
 	const size_t len = c->requests.len + c->queries.len;
 
 	return len < s->host.limits.output ||
-	       (len < s->host.limits.queued && s->queued_len < s->host.limits.all_queued &&
-		       !CN_MUTANT(load_ping_behind_calls));
+	       (len < s->host.limits.queued && s->queued_len < s->host.limits.all_queued);
 }
 
 static void queue(struct cn_service_connection *c, struct cn_buffer *calls, const void *head,

@@ -57,9 +57,8 @@ void cn_server_on_attach(
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->attaching, attaching) {
 		/* Any follower can read a client's numbers in the log, so they prove nothing. */
 		if (c->client != a->client || c->attempt != a->attempt ||
-			(memcmp(&c->identity, cn_service_identity_of(entry), sizeof c->identity) !=
-					0 &&
-				!CN_MUTANT(access_answer_to_stranger))) {
+			memcmp(&c->identity, cn_service_identity_of(entry), sizeof c->identity) !=
+				0) {
 			continue;
 		}
 		cn_list_del(&c->attaching);
@@ -75,8 +74,7 @@ void cn_server_on_attach(
 void cn_server_pong(struct cn_service_connection *c)
 {
 	/* A client that has yet to read its GOODBYE would take a PONG for a reason to stay. */
-	if (c->output.len == 0 &&
-		(c->phase != CN_CONNECTION_CLOSING || CN_MUTANT(failover_pong_after_goodbye))) {
+	if (c->output.len == 0 && c->phase != CN_CONNECTION_CLOSING) {
 		cn_service_put(&c->output,
 			&(struct cn_service_frame){
 				.kind = CN_SERVICE_PONG, .index = c->server->standing.applied},

@@ -5,7 +5,6 @@
 
 #include "ipc-shm/replication/service/server.h"
 #include "rings/base/assert.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 

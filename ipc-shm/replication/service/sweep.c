@@ -67,8 +67,7 @@ void cn_server_sweep(struct cn_server *s)
 	s->sweep_at = s->now + sweep;
 	(void)cn_server_reached(s, s->sweep_at);
 	s->n_outage_sweeps += !s->standing.serves && s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS;
-	has_lapsed = (!s->standing.serves || elapsed >= CN_SERVER_LAPSE_SWEEPS * sweep) &&
-		     !CN_MUTANT(load_no_renewal);
+	has_lapsed = !s->standing.serves || elapsed >= CN_SERVER_LAPSE_SWEEPS * sweep;
 	/* Only a read tells an idle replica that it is cut off, and that its clients should go. */
 	if (s->n_clients != 0 && s->standing.applied == s->swept_index) {
 		(void)cn_server_ask_read(s);

@@ -15,8 +15,7 @@ void cn_server_fire_timers(struct cn_server *s)
 {
 	const uint64_t due = cn_sessions_next_timer(s->sessions);
 	struct cn_service_op *ops = (void *)s->scratch;
-	const bool may_fire =
-		s->standing.ready && (s->standing.vouches || CN_MUTANT(fitness_uncompared_fires));
+	const bool may_fire = s->standing.ready && s->standing.vouches;
 	uint64_t time_ns;
 	uint64_t clock;
 	size_t n;

@@ -9,7 +9,6 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
-#include "rings/base/mutant.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -122,9 +121,7 @@ static void drop_read(struct cn_sessions *all, struct cn_service_session *s, uin
 		all->unread_len -= size;
 	}
 	cn_assert((s->unread.len == 0) == (s->state.n_read == s->state.n_replies));
-	if (!CN_MUTANT(load_keeps_read_replies)) {
-		cn_buffer_trim(&s->unread);
-	}
+	cn_buffer_trim(&s->unread);
 }
 
 /** The session takes no more replies, and its client is told why. */
@@ -209,23 +206,21 @@ static enum cn_sessions_outcome judge_attach(const struct cn_sessions *all,
 	bool stale;
 
 	if (s == NULL) {
-		if ((op->session != 0 || a->resume) && !CN_MUTANT(service_revives_session)) {
+		if (op->session != 0 || a->resume) {
 			return CN_OUTCOME_ENDED;
 		}
 		if (cn_sessions_count(all) >= all->limits.sessions) {
 			return CN_OUTCOME_FULL;
 		}
-		stale = a->name[0] != '\0' && a->seen < all->state.name_ended[bucket_of(a)] &&
-			!CN_MUTANT(service_late_creation);
-	} else if (memcmp(identity, &s->identity, sizeof *identity) != 0 &&
-		   !CN_MUTANT(identities_any_resumes)) {
+		stale = a->name[0] != '\0' && a->seen < all->state.name_ended[bucket_of(a)];
+	} else if (memcmp(identity, &s->identity, sizeof *identity) != 0) {
 		return CN_OUTCOME_DENIED;
 	} else if (a->client == s->state.attach.client) {
-		stale = a->attempt <= s->state.attach.attempt && !CN_MUTANT(service_late_attach);
+		stale = a->attempt <= s->state.attach.attempt;
 	} else if (op->session != 0 || !a->resume) {
 		return op->session != 0 ? CN_OUTCOME_TAKEN : CN_OUTCOME_EXISTS;
 	} else {
-		stale = a->seen < s->state.held_since && !CN_MUTANT(service_late_resume);
+		stale = a->seen < s->state.held_since;
 	}
 	return stale ? CN_OUTCOME_STALE : CN_OUTCOME_APPLIED;
 }
@@ -243,7 +238,7 @@ static enum cn_sessions_outcome attach(
 		return outcome;
 	}
 	/* A renamed session would hide another identity's. Release 0.4.0 takes the new name. */
-	if (s != NULL && cn_sessions_has_identities(all) && !CN_MUTANT(identities_rename)) {
+	if (s != NULL && cn_sessions_has_identities(all)) {
 		memcpy(claimed.name, s->state.attach.name, sizeof claimed.name);
 	}
 	s = s != NULL ? s : cn_sessions_add(all, entry->index);
@@ -289,9 +284,7 @@ static bool advance(struct cn_sessions *all, const struct cn_service_op *op)
 	struct cn_service_session *s = cn_sessions_find(all, op->session);
 	const bool revokes = op->kind == CN_OP_END && op->cause == CORONET_SESSION_REVOKED;
 
-	if (s == NULL ||
-		(op->attachment != s->state.attachment && !revokes &&
-			!CN_MUTANT(service_unfenced)) ||
+	if (s == NULL || (op->attachment != s->state.attachment && !revokes) ||
 		(op->kind == CN_OP_REQUEST && op->number != s->state.n_applied + 1)) {
 		return false;
 	}
@@ -340,7 +333,7 @@ bool cn_sessions_is_void(const struct cn_sessions *all, uint64_t index)
 		} else if (index < ranges[middle].first) {
 			hi = middle;
 		} else {
-			return !CN_MUTANT(service_follows_void);
+			return true;
 		}
 	}
 	return false;

@@ -7,7 +7,6 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
-#include "rings/base/mutant.h"
 
 #include <xxhash.h>
 
@@ -90,10 +89,7 @@ cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64
 	if (all->applying == NULL || !cn_sessions_begun(all)) {
 		return CS_ERR_BAD_OPERATION;
 	}
-	if (!CN_MUTANT(spans_ignore_timers)) {
-		all->output = XXH3_64bits_withSeed(
-			(uint64_t[]){time_ns, tag}, 2 * sizeof tag, all->output);
-	}
+	all->output = XXH3_64bits_withSeed((uint64_t[]){time_ns, tag}, 2 * sizeof tag, all->output);
 	if (count(all) >= all->limits.timers) {
 		return CS_ERR_NO_SPACE;
 	}
@@ -133,8 +129,7 @@ bool cn_sessions_fire(struct cn_sessions *all, const struct cn_service_op *op, u
 	size_t i;
 
 	/* An entry gets its time when it is sent, and the writer's clock may have stepped back. */
-	if ((op->timer.after != all->state.fired && !CN_MUTANT(service_timer_twice)) ||
-		time_ns < op->timer.time_ns) {
+	if (op->timer.after != all->state.fired || time_ns < op->timer.time_ns) {
 		return false;
 	}
 	all->state.fired = hash_with(op);

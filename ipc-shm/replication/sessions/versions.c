@@ -2,8 +2,6 @@
 /* Where each version of a service's logic begins. All are kept: a follower may start anywhere. */
 #include "ipc-shm/replication/sessions/sessions.h"
 
-#include "rings/base/mutant.h"
-
 void cn_sessions_upgrade(struct cn_sessions *all, uint64_t index, uint32_t version)
 {
 	const struct cn_version_start start = {index, version};
@@ -29,7 +27,7 @@ uint32_t cn_sessions_version_at(const struct cn_sessions *all, uint64_t index)
 	const struct cn_version_start *starts = (const void *)all->upgrades.data;
 
 	for (size_t i = all->upgrades.len / sizeof *starts; i-- > 0;) {
-		if (starts[i].index <= index || CN_MUTANT(version_of_today_for_followers)) {
+		if (starts[i].index <= index) {
 			return (uint32_t)starts[i].version;
 		}
 	}

@@ -19,7 +19,7 @@
 static bool all_have_datagrams(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
-		if (!d->group.peers[i].has_datagrams && !CN_MUTANT(direct_beside_old_replica)) {
+		if (!d->group.peers[i].has_datagrams) {
 			return false;
 		}
 	}
@@ -65,7 +65,7 @@ static uint64_t fit_candidate(const struct cn_durable *d, uint64_t passed_over)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		all_are_fit &= cn_durable_peer_is_fit(d, &d->group.peers[i], CN_DUTY_SERVE);
 	}
-	if (all_are_fit || CN_MUTANT(fitness_odd_is_chosen)) {
+	if (all_are_fit) {
 		return 0;
 	}
 	if (d->host.incarnation != passed_over && could_serve(d)) {
@@ -158,7 +158,7 @@ static bool should_resign(const struct cn_durable *d)
 {
 	const struct cn_durable_history *h = &d->history;
 
-	if (!cn_durable_serving(d) || CN_MUTANT(direct_never_resigns)) {
+	if (!cn_durable_serving(d)) {
 		return false;
 	}
 	if (!cn_durable_is_voter(&h->voters, d->log.state.replica)) {
@@ -172,9 +172,8 @@ static bool should_resign(const struct cn_durable *d)
 static void resign_if_due(struct cn_durable *d)
 {
 	const struct cn_durable_peer *successor =
-		cn_durable_is_fit(d, CN_DUTY_SERVE) || CN_MUTANT(fitness_odd_leads)
-			? NULL
-			: cn_durable_fit_peer(d, CN_DUTY_SERVE, 0);
+		cn_durable_is_fit(d, CN_DUTY_SERVE) ? NULL
+						    : cn_durable_fit_peer(d, CN_DUTY_SERVE, 0);
 
 	if (successor != NULL || should_resign(d)) {
 		d->direct.choice.candidate = successor != NULL ? successor->incarnation : 0;
@@ -189,8 +188,7 @@ static bool should_take_over(const struct cn_durable *d)
 	const cn_ns wait = CN_TIME_TAKEOVER(d) << c->n_takeovers;
 
 	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->writer_since + wait &&
-	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d) &&
-	       !CN_MUTANT(direct_never_takes_over);
+	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d);
 }
 
 static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_peer *sequencer)
@@ -212,7 +210,7 @@ static bool reaches_sequencer(struct cn_direct_choice *c, const struct cn_stream
 
 	c->heard = false;
 	c->received = stream->received;
-	return heard && (takes_data || CN_MUTANT(direct_pings_suffice));
+	return heard && takes_data;
 }
 
 /** On slow disks, a short stall of the sequencer is cheaper than its replacement. */
@@ -220,8 +218,7 @@ static bool is_worth_an_election(const struct cn_durable *d)
 {
 	const cn_ns sync = cn_ns_min(cn_durable_majority_sync(d), CN_TIME_SYNC_MAX(d));
 
-	return d->now - d->direct.choice.first_ping_at >= ELECTION_SYNCS * sync ||
-	       CN_MUTANT(durable_suspects_at_any_cost);
+	return d->now - d->direct.choice.first_ping_at >= ELECTION_SYNCS * sync;
 }
 
 static void watch_sequencer(struct cn_durable *d)
@@ -246,8 +243,7 @@ static void watch_sequencer(struct cn_durable *d)
 	if (c->n_pings++ == 0) {
 		c->first_ping_at = d->now;
 	}
-	if (c->n_pings > PINGS_MAX && is_worth_an_election(d) &&
-		!CN_MUTANT(direct_never_suspects)) {
+	if (c->n_pings > PINGS_MAX && is_worth_an_election(d)) {
 		c->n_suspicions += c->n_suspicions < DOUBLINGS_MAX;
 		c->suspected_at = d->now;
 		cn_direct_depose(d, CN_ELECT_SUSPICION);

@@ -166,7 +166,7 @@ void cn_durable_datagram(
  */
 static void hasten_broadcast(struct cn_durable *d)
 {
-	if (d->direct.limits.hot_floor != 0 && !CN_MUTANT(direct_hot_record_late)) {
+	if (d->direct.limits.hot_floor != 0) {
 		d->history.hastened_at = d->now + d->direct.limits.hot_floor;
 	}
 }

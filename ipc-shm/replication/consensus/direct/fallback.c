@@ -54,8 +54,7 @@ void cn_direct_on_report(struct cn_durable *d, struct coronet_member sender)
 
 			if (d->election.mode != CN_MODE_DIRECT || !cn_durable_offers_datagrams(d)) {
 				*stall = (struct cn_stream_stall){0};
-			} else if (count_report(d, stall, now) &&
-				   !CN_MUTANT(direct_never_falls_back)) {
+			} else if (count_report(d, stall, now)) {
 				fall_back(d, sender.node, now);
 			}
 		}
@@ -66,8 +65,7 @@ void cn_direct_fallback_tick(struct cn_durable *d)
 {
 	struct cn_direct_fallback *f = &d->direct.fallback;
 
-	if (f->node != 0 && cn_durable_reached(d, f->until) &&
-		!CN_MUTANT(direct_falls_back_for_good)) {
+	if (f->node != 0 && cn_durable_reached(d, f->until)) {
 		f->node = 0;
 		cn_durable_call_election(d, CN_ELECT_MODE); /* the proposal tells the peers */
 	}

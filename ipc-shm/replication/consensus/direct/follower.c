@@ -11,19 +11,16 @@ static void take_position(struct cn_durable *d, const struct cn_durable_position
 {
 	struct cn_durable_history *h = &d->history;
 
-	if (p->head.index != h->head.index || (!cn_durable_same_point(&p->head, &h->head) &&
-						      !CN_MUTANT(direct_position_keeps_cache))) {
+	if (p->head.index != h->head.index || !cn_durable_same_point(&p->head, &h->head)) {
 		cn_durable_queue_clear(&h->cache);
 	}
 	h->head = p->head;
 	h->n_reads = p->n_reads;
-	if (!CN_MUTANT(direct_position_without_set)) {
-		h->voters = p->voters;
-	}
+	h->voters = p->voters;
 	d->counters.skips++;
 	/* Own messages may be among the skipped. Writes come back as fetched entries. */
 	d->window.n_delivered = d->window.n_sent;
-	if (d->reads.round == CN_ROUND_SENT && !CN_MUTANT(direct_read_unrepeated)) {
+	if (d->reads.round == CN_ROUND_SENT) {
 		d->reads.round = CN_ROUND_NONE;
 	}
 	cn_durable_skip_digests(d);
@@ -64,7 +61,7 @@ static bool cache_has_room(struct cn_durable *d)
 	struct cn_durable_queue *q = &d->history.cache;
 
 	while (q->ring.end - q->ring.start > q->ring.cap / 4 * 3) {
-		if (q->first > d->log.last.index && !CN_MUTANT(direct_evicts_unlogged)) {
+		if (q->first > d->log.last.index) {
 			return false;
 		}
 		cn_durable_queue_release(q, q->first);
@@ -89,7 +86,7 @@ static bool on_sequenced(
 			return false; /* the cache would be dropped */
 		}
 		take_position(d, &m->position);
-	} else if (frame->serial != d->direct.n_followed + 1 && !CN_MUTANT(direct_any_serial)) {
+	} else if (frame->serial != d->direct.n_followed + 1) {
 		return true;
 	} else if (!cache_has_room(d)) {
 		return false;
@@ -103,8 +100,7 @@ static bool has_overtaken_election(struct cn_durable *d, uint64_t epoch)
 {
 	const struct cn_durable_election *e = &d->election;
 
-	return (epoch > e->epoch || (epoch == e->epoch && e->phase == CN_ELECTION_OPEN)) &&
-	       !CN_MUTANT(direct_early_is_dropped);
+	return epoch > e->epoch || (epoch == e->epoch && e->phase == CN_ELECTION_OPEN);
 }
 
 /** @return false if the message has to wait */
@@ -112,9 +108,8 @@ static bool on_frame(struct cn_durable *d, const struct cn_durable_peer *p,
 	enum cn_direct_stream stream, const struct cn_direct_frame *frame)
 {
 	const struct cn_durable_election *e = &d->election;
-	const bool of_this_epoch = cn_durable_in_direct_epoch(d) &&
-				   ((frame->epoch == e->epoch && frame->proposer == e->proposer) ||
-					   CN_MUTANT(direct_any_epoch));
+	const bool of_this_epoch = cn_durable_in_direct_epoch(d) && frame->epoch == e->epoch &&
+				   frame->proposer == e->proposer;
 	struct cn_durable_msg m;
 
 	if (!cn_durable_note_epoch(d, frame->epoch)) {

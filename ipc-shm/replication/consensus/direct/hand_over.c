@@ -20,8 +20,7 @@ static bool others_are_majority(const struct cn_durable *d)
 
 uint64_t cn_durable_hand_over(struct cn_durable *d)
 {
-	if (!cn_durable_alive(d) || !cn_durable_sequences(d) || !others_are_majority(d) ||
-		CN_MUTANT(direct_stops_unannounced)) {
+	if (!cn_durable_alive(d) || !cn_durable_sequences(d) || !others_are_majority(d)) {
 		return 0;
 	}
 	d->now = d->host.clock(d->host.env);
@@ -43,11 +42,10 @@ bool cn_direct_has_handed_over(const struct cn_durable *d, const struct cn_durab
 	const struct cn_durable_election *e = &d->election;
 
 	for (uint32_t i = 0; i < e->n_ballots; i++) {
-		if (e->ballots[i].incarnation == p->incarnation &&
-			!CN_MUTANT(direct_voter_leaves_unnoticed)) {
+		if (e->ballots[i].incarnation == p->incarnation) {
 			return false;
 		}
 	}
 	return e->phase != CN_ELECTION_NONE && e->proposer == p->incarnation &&
-	       e->passed_over == p->incarnation && !CN_MUTANT(direct_hand_over_elects_twice);
+	       e->passed_over == p->incarnation;
 }

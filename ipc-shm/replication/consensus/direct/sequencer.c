@@ -91,7 +91,7 @@ bool cn_direct_on_submission(struct cn_durable *d, const struct cn_durable_peer 
 	struct cn_direct_submitter *from = submitter(&d->direct.sequencer, p->incarnation);
 
 	if (from == NULL || d->election.sequencer != d->host.incarnation ||
-		(serial != from->serial + 1 && !CN_MUTANT(direct_any_submission))) {
+		serial != from->serial + 1) {
 		return true;
 	}
 	if (!has_room(d)) {

@@ -4,7 +4,6 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
-#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -149,25 +148,19 @@ struct cn_stream_segment cn_stream_next(const struct cn_stream_sender *s,
 static cn_ns first_timeout(const struct cn_stream_sender *s, const struct cn_stream_limits *limits)
 {
 	const cn_ns normal = 2 * (s->rtt + limits->ack_delay);
-	const uint32_t doublings =
-		CN_MUTANT(direct_copies_unslowed) ? 0 : CN_MIN(s->stall.n_copies, DOUBLINGS_MAX);
+	const uint32_t doublings = CN_MIN(s->stall.n_copies, DOUBLINGS_MAX);
 	cn_ns hot = limits->hot_floor;
 
-	if (limits->hot_floor == 0 || s->rtt == 0 || CN_MUTANT(direct_hot_probes_late)) {
+	if (limits->hot_floor == 0 || s->rtt == 0) {
 		return normal;
 	}
-	if (!CN_MUTANT(direct_trips_ignored)) {
-		hot = CN_MAX(hot, 2 * s->rtt);
-	}
+	hot = CN_MAX(hot, 2 * s->rtt);
 	return cn_ns_min(hot << doublings, normal);
 }
 
 static cn_ns probe_timeout(const struct cn_stream_sender *s, const struct cn_stream_limits *limits)
 {
-	const uint32_t doublings =
-		CN_MUTANT(direct_probes_unslowed)
-			? 0
-			: CN_MIN(s->n_probes / PROBES_PER_DOUBLING, DOUBLINGS_MAX);
+	const uint32_t doublings = CN_MIN(s->n_probes / PROBES_PER_DOUBLING, DOUBLINGS_MAX);
 
 	return cn_ns_min(first_timeout(s, limits) << doublings, limits->probe_max);
 }
@@ -189,7 +182,7 @@ void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *l
 		s->sent = segment->range.to;
 		s->congestion.filled |= segment->wants_ack;
 	}
-	if (s->probe_at == CN_NEVER && !CN_MUTANT(direct_tail_unprobed)) {
+	if (s->probe_at == CN_NEVER) {
 		s->probe_at = timestamp + probe_timeout(s, limits);
 	}
 }
@@ -216,13 +209,13 @@ static void adapt_window(struct cn_stream_sender *s, const struct cn_stream_limi
 	if (s->seen <= c->round_end) {
 		return;
 	}
-	if (c->lost && !CN_MUTANT(direct_loss_ignored)) {
+	if (c->lost) {
 		c->window = c->ceiling = shrunk;
 	} else if (c->filled) {
 		c->ceiling = CN_MIN(c->ceiling + c->ceiling / 8, limits->buffer);
 		c->window = CN_MAX(2 * c->peak, shrunk);
 		c->window = CN_MIN(c->window, c->ceiling);
-		if (!c->drained && !CN_MUTANT(direct_delay_ignored)) {
+		if (!c->drained) {
 			c->window =
 				CN_MIN(c->window, CN_MAX(shrunk, WINDOW_QUEUED * limits->segment));
 		}

@@ -40,13 +40,13 @@ static bool needs_help(struct cn_durable *d, struct cn_durable_peer *p, bool lin
 					cn_durable_is_voter(&d->history.voters, p->id);
 
 		r->n_periods = could_gain && !gains ? r->n_periods + 1 : 0;
-		if (r->n_periods == PERIODS_BEFORE && !CN_MUTANT(direct_never_throttles)) {
+		if (r->n_periods == PERIODS_BEFORE) {
 			*r = (struct cn_direct_return){
 				.phase = CN_RETURN_HELPED, .logged = r->logged};
 		}
 	} else if (r->phase == CN_RETURN_HELPED) {
 		r->n_periods = gains ? 0 : r->n_periods + 1;
-		if (r->n_periods == PERIODS_IN_VAIN && !CN_MUTANT(direct_throttles_for_good)) {
+		if (r->n_periods == PERIODS_IN_VAIN) {
 			r->phase = CN_RETURN_OVER;
 		} else if (n_logged > 8 * n_committed) {
 			r->phase =
@@ -73,7 +73,7 @@ void cn_direct_throttle_tick(struct cn_durable *d)
 			sent = CN_MAX(sent, p->connection.out[CN_STREAM_SEQUENCED].sent);
 		}
 	}
-	if (sent < d->direct.sequencer.consumed || CN_MUTANT(direct_throttles_free_links)) {
+	if (sent < d->direct.sequencer.consumed) {
 		t->backlogged += d->now - t->sampled_at;
 	}
 	t->sampled_at = d->now;

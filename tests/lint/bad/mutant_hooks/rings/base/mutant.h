@@ -1,0 +1,2 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#define CN_MUTANTS(X) X(seq_wrap)

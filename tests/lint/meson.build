@@ -41,7 +41,7 @@ foreach name : ['contracts.py', 'debian.py', 'docs.py', 'format.sh', 'headers.sh
 endforeach
 test('can_fail_exempt', python, args: files('selftest_exempt.py'), suite: 'lint')
 test('can_fail_run', python, args: files('selftest_run.py'), suite: 'lint')
-foreach name : ['known', 'stages', 'tidy_cache']
+foreach name : ['install', 'known', 'stages', 'tidy_cache']
   test('can_fail_' + name, python, args: files('selftest_' + name + '.py'), suite: 'lint',
     timeout: 120)
 endforeach

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Shows that nothing vanishes from the report of tests/run: it counts what it could not run or
-start, goes on after it, and has a suite for every script. Also checks, against fake programs, which
-packages it installs. selftest_stages.py has whole runs."""
+start, goes on after it, and has a suite for every script. selftest_stages.py has whole runs."""
 
 import io
 import os
@@ -246,40 +245,9 @@ def changes():
     return []
 
 
-def fake(folder, name, body):
-    """Writes a shell script that stands in for a program."""
-    path = os.path.join(folder, name)
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "w", encoding="utf-8") as f:
-        f.write(f"#!/bin/sh\n{body}\n")
-    os.chmod(path, 0o755)
-
-
-def installation():
-    """For an ordinary user without any package, each tier asks apt for what it needs only."""
-    problems = []
-    with tempfile.TemporaryDirectory() as tmp:
-        fake(tmp, "id", "echo 1000")
-        fake(tmp, "dpkg-query", "exit 1")
-        # Failing at the installation ends the run before it builds.
-        fake(tmp, "sudo", 'case $* in *"apt-get install"*) echo "sudo $*"; exit 1;; esac')
-        for command, wanted, unwanted in (
-                ("quickstart", {"gcc"}, {"libdpdk-dev", "corosync"}),
-                ("tests/run", {"libdpdk-dev", "corosync"}, {"pacemaker", "qemu-system-x86"}),
-                ("tests/run --ci", {"pacemaker", "qemu-system-x86", "sbd", "spin", "dpkg-dev"},
-                 {"linux-image-amd64", "chromium"})):
-            done = subprocess.run(["sh", "-c", "./" + command], cwd=builds.ROOT, check=False,
-                                  env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
-                                  capture_output=True, text=True)
-            asked = set(done.stdout.partition("sudo ")[2].split())
-            if done.returncode == 0 or wanted - asked or unwanted & asked:
-                problems.append(f"{command} ends with {done.returncode} and asks for {asked}")
-    return problems
-
-
 def main():
     """Exit status 0 if each case ends as it should."""
-    problems = (outcomes() + phases() + background() + summary() + tables() + installation()
+    problems = (outcomes() + phases() + background() + summary() + tables()
                 + schedule() + failed_part() + repeats() + changes() + cpu_time())
     print("\n".join(problems))
     return 1 if problems else 0

@@ -20,8 +20,8 @@ import time
 import history
 import quick
 import suites
-from builds import ROOT
-from report import FAILED, KNOWN, NOT_RUN, PASSED, PASSED_BEFORE, Report
+from builds import IS_CI, ROOT
+from report import FAILED, KNOWN, NOT_RUN, PASSED, PASSED_BEFORE, Report, Result
 from session import Session
 
 OTHER_TIERS = ("tests/run is the default tier, --quick less, --ci all that CI runs, --full the "
@@ -96,12 +96,14 @@ def list_suites(args):
 
 
 def install_packages(selected, full):
-    """Installs what these suites need; exits if that fails."""
+    """Installs what these suites need, and returns the names of what is left out. Exits if apt
+    fails."""
     groups = sorted({"build", "extra", "test"}.union(
         *(s.packages + (s.packages_full if full else ()) for s in selected)))
-    if subprocess.run([os.path.join(ROOT, "tests", "install_packages.sh"), *groups],
-                      check=False).returncode != 0:
+    script = os.path.join(ROOT, "tests", "install_packages.sh")
+    if subprocess.run([script, *groups], check=False).returncode != 0:
         sys.exit("tests/run: packages are missing; --no-install runs the tests without them")
+    return subprocess.check_output([script, "--missing", *groups], text=True).strip()
 
 
 def circumstances():
@@ -133,11 +135,15 @@ def write_rest(args, report, earlier):
                      + "".join(f" --suite {name}" for name in suites.SUITES if name in left))
 
 
-def run(args, title, selected, report):
+def run(args, title, selected, missing, report):
     """Runs the suites and writes the report; returns the exit status."""
     report.write(f"Coronet tests, {title}, {'long' if args.full else 'short'} forms: "
                  + ", ".join(s.name for s in selected))
     report.write(circumstances())
+    if missing:
+        # Without a library its tests are not even built, so nothing else would name them.
+        report.add(Result("build", "none", "packages", NOT_RUN,
+                          text=f"whatever needs these missing packages: {missing}"))
     if args.stalls is not None:
         report.write(f"Stalls are injected, with the seed {args.stalls}.")
         os.environ["CORONET_TEST_STALLS"] = str(args.stalls)
@@ -154,7 +160,7 @@ def run(args, title, selected, report):
     report.write(f"This run: {title}. {OTHER_TIERS}")
     write_rest(args, report, earlier)
     passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
-    strict = args.full or os.environ.get("CI") == "true"
+    strict = args.full or IS_CI
     if n_known := report.count(KNOWN):
         report.write(f"Checks with known failures, which count as neither: {n_known}")
     if not_run and strict:
@@ -171,8 +177,7 @@ def main():
         list_suites(args)
         return 0
     title, selected = selection(args)
-    if not args.no_install:
-        install_packages(selected, args.full)
+    missing = "" if args.no_install else install_packages(selected, args.full)
     # Debian keeps ip, nft and the cluster's programs in sbin, which a user's PATH lacks.
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -186,7 +191,7 @@ def main():
         sys.exit(f"tests/run: cannot write {path}: {e.strerror}; name another directory with --out")
     with file:
         try:
-            return run(args, title, selected, Report(file))
+            return run(args, title, selected, missing, Report(file))
         except KeyboardInterrupt:
             print("tests/run: interrupted", file=sys.stderr)
             return 130

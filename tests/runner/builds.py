@@ -44,9 +44,12 @@ class Build:
         return setarch if permitted.returncode == 0 else []
 
 
+IS_CI = os.environ.get("CI") == "true"
+# A newer compiler has new warnings, which must not keep its user from running the tests.
+WERROR = "-Dwerror=true" if IS_CI else "-Dwerror=false"
 # Line tables are enough for backtraces, and full debug information takes a fifth of the build.
-CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", "-Dwerror=true", "-Ddassert=on")
-OPTIMIZED = ("-Dbuildtype=release", "-Dwerror=true")
+CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", WERROR, "-Ddassert=on")
+OPTIMIZED = ("-Dbuildtype=release", WERROR)
 # -O1 -g1 halves the time to compile and adds a tenth to the time to run.
 QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Ddassert=on")
 # The first report ends a test anyway, and code that need not go on after one compiles faster.
@@ -58,7 +61,7 @@ QUICK_TO_LINK = ("-Dc_link_args=-fuse-ld=gold",) if shutil.which("ld.gold") else
 GCC = Build("gcc", "gcc", CHECKED)
 ASAN = Build("asan", "gcc", (*SANITIZED, *QUICK_TO_LINK), slowdown=4)
 TSAN = Build("tsan", "gcc",
-             (*QUICK_TO_COMPILE, *QUICK_TO_LINK, "-Dc_args=-g1", "-Dwerror=true",
+             (*QUICK_TO_COMPILE, *QUICK_TO_LINK, "-Dc_args=-g1", WERROR,
               "-Db_sanitize=thread"),
              slowdown=10, needs_fixed_addresses=True)
 LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),

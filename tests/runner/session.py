@@ -154,6 +154,8 @@ class Session:
             targets = builds.targets(path, build)
             command = ["ninja", "-C", path, "--quiet", "-k", "10", "-j", str(self.jobs), *targets]
             status, output = self._execute(row, command, nice=self._nice(), **compilers)
+        if status == 0 and "warning:" in output:
+            self.report.write(output.rstrip())
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
 
     def require(self, suite, build, name):

@@ -175,7 +175,7 @@ def run_clang(session):
     """A second compiler, and clang-tidy on the files that the suite tidy leaves out. clang's
     warnings do not depend on its optimizer, which therefore runs only with --full."""
     build = CLANG if session.full else dataclasses.replace(
-        CLANG, options=("-Dbuildtype=plain", "-Dwerror=true"))
+        CLANG, options=("-Dbuildtype=plain", builds.WERROR))
     session.meson("clang", build, "unit", long=False)
     path = session.require("clang", build, "tidy")
     if path is not None:
@@ -191,7 +191,7 @@ def run_options(session):
     Those need only compile and link, so they are not optimized and share a directory."""
     def without(name, *left_out):
         choice = [f"-D{part}={'disabled' if part in left_out else 'auto'}" for part in every]
-        return Build(name, "gcc", ("-Dbuildtype=plain", "-Dwerror=true", *choice), folder="partial")
+        return Build(name, "gcc", ("-Dbuildtype=plain", builds.WERROR, *choice), folder="partial")
 
     session.meson("options", RELEASE, "unit", long=False)
     session.build(Build("lto", "gcc", (*builds.OPTIMIZED, "-Db_lto=true", "-Dtests=disabled",
@@ -223,7 +223,7 @@ def run_arm64(session):
     qemu-user cannot map hugepages, so rings_arena fails on a host that has free ones."""
     cache = os.path.join(session.out, "arm64-root")
     build = Build("arm64", "aarch64-linux-gnu-gcc",
-                  ("-Doptimization=1", "-Ddebug=false", "-Dwerror=true", "-Ddassert=on",
+                  ("-Doptimization=1", "-Ddebug=false", builds.WERROR, "-Ddassert=on",
                    "--cross-file", os.path.join(cache, "cross.ini"),
                    *(f"-D{part}=enabled" for part in builds.optional_parts()
                      if part != "ipsec_mb")), slowdown=10,

@@ -2,16 +2,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # debian13.sh CACHE [COMMAND]
 #
-# Runs the README's two commands on a copy of the tree in a minimal Debian 13, where they install
-# what they need. A warning or a skipped check is a failure. With a shell COMMAND, runs that
-# instead. The root and its builds are kept below CACHE. Needs root.
+# Runs the README's two commands on a copy of the tree in a minimal Debian 13, as an ordinary user
+# with sudo. They install what they need. A warning or a skipped check is a failure. With a shell
+# COMMAND, runs that instead. The root and its builds are kept below CACHE. Needs root.
 set -eu
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tests/systems/debian.sh
 . "$tree/tests/systems/debian.sh"
 
 root=$(realpath -m "${1:?usage: debian13.sh CACHE [COMMAND]}")/root
-# tests/run compiles with -Werror; meson's own warnings are only in its log.
+# With CI=true tests/run compiles with -Werror; meson's own warnings are only in its log.
 command=${2:-'./quickstart && CI=true ./tests/run &&
 	! grep -E "(WARNING|DEPRECATION):" out/gcc/meson-logs/meson-log.txt'}
 
@@ -20,15 +20,18 @@ need debootstrap git unshare
 unshare --mount --pid --fork true || not_run "namespaces cannot be created"
 find_mirror
 
-if [ ! -d "$root/coronet" ]; then
+if [ ! -d "$root/home/user" ]; then
 	rm -rf --one-file-system "$root"
 	mkdir -p "$root"
 	eval "$(apt-config shell proxy Acquire::http::Proxy)"
 	# Its mounts end with the namespace, so removing the root never reaches the host's files.
 	http_proxy=${proxy:-${http_proxy:-}} unshare --mount \
-		debootstrap --variant=minbase trixie "$root" "$mirror"
+		debootstrap --variant=minbase --include=sudo trixie "$root" "$mirror"
 	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/no-sync"
 	mkdir "$root/coronet"
+	printf '%s\n' 'Defaults !fqdn, env_keep += http_proxy' 'user ALL=(ALL) NOPASSWD: ALL' \
+		>"$root/etc/sudoers.d/user"
+	chroot "$root" /usr/sbin/useradd --create-home --user-group user
 fi
 cp /etc/hosts /etc/resolv.conf "$root/etc"
 apt-config dump | sed -n '/^Acquire::https\?::Proxy/Ip' >"$root/etc/apt/apt.conf.d/proxy"
@@ -52,9 +55,11 @@ exec unshare --mount --pid --fork --kill-child sh -euc '
 	mount --rbind /sys sys
 	mount --rbind /dev dev
 	mount -t tmpfs tmpfs dev/shm
-	mount -t tmpfs tmpfs run
+	mount -t tmpfs -o mode=755 tmpfs run
 	pivot_root . mnt
 	umount --lazy /mnt
 	cd /coronet
-	env -i PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 \
-		${http_proxy:+"http_proxy=$http_proxy"} sh -c "$2"' sh "$root" "$command"
+	chown -R user: .
+	env -i PATH=/usr/bin HOME=/home/user USER=user LANG=C.UTF-8 \
+		${http_proxy:+"http_proxy=$http_proxy"} \
+		setpriv --reuid user --regid user --init-groups sh -c "$2"' sh "$root" "$command"

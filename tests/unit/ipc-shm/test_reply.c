@@ -68,7 +68,7 @@ static int teardown(void **state)
 static void wait__answered_already__body_and_error(void **state)
 {
 	(void)state;
-	char body[8] = "........";
+	char body[8] = {'.', '.', '.', '.', '.', '.', '.', '.'};
 	struct cn_reply_buf buf = {.data = body, .cap = sizeof body};
 
 	cn_reply_post(&slot, &sleeping, &count, CN_CS_NOT_EXIST, "abc", 3);

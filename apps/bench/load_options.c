@@ -201,7 +201,9 @@ enum cn_load_parsed cn_load_options_parse(
 	opterr = 0;
 	/* '-': words that are no options come as option 1, in order; ':': a missing argument is
 	 * ':'. */
-	while ((c = getopt_long(argc, argv, "-:s:n:d:r:w:m:g:jhV", long_options, NULL)) != -1) {
+	for (int word = 1;
+		(c = getopt_long(argc, argv, "-:s:n:d:r:w:m:g:jhV", long_options, NULL)) != -1;
+		word = optind) {
 		if (c == 'h') {
 			(void)fputs(
 				help_text, out); /* the caller notices a failed stream at exit */
@@ -212,7 +214,7 @@ enum cn_load_parsed cn_load_options_parse(
 			return CN_LOAD_PARSED_EXIT;
 		}
 		if (c == '?' || c == ':') {
-			option_refuse(&p, c, argv[optind - 1]);
+			option_refuse(&p, c, argv[word]);
 			return CN_LOAD_PARSED_BAD;
 		}
 		if (!option_apply(&p, c, optarg)) {

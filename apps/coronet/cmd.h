@@ -8,7 +8,7 @@
 
 /** Exit statuses of the program; `conf check` adds those of the daemon. */
 enum cn_cmd_status {
-	CN_CMD_USAGE = -1, /**< wrong arguments: main.c prints the usage and sets the status */
+	CN_CMD_USAGE = -1, /**< after a message: main.c prints the usage and sets the status */
 	CN_CMD_OK = 0,
 	CN_CMD_FOUND = 1, /**< `diagnose`: something is wrong; `ok-to-stop`: it is not */
 	CN_CMD_FAILED = 2

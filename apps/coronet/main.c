@@ -3,6 +3,7 @@
  * `coronet`, the command line: a table of sub-commands, found by name, each with its usage. Holds
  * no other logic.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/listener.h"
 #include "apps/coronet/status/json.h"
@@ -191,8 +192,8 @@ static int help(int argc, char **argv)
 
 static int version(int argc, char **argv)
 {
-	(void)argc;
-	(void)argv;
+	/* A surplus word is named, but scripts may rely on the status 0. */
+	(void)cn_args_end_at(argc, argv, 1);
 	(void)puts("coronet " CN_VERSION);
 	return CN_CMD_OK;
 }
@@ -218,6 +219,19 @@ static int flushed(int status)
 	return CN_CMD_FAILED;
 }
 
+/** Leaves the options out, since they would push the error off the screen. */
+static void print_synopsis(const struct command *c)
+{
+	const char *options = strstr(c->usage, "\n  -");
+
+	if (options == NULL) {
+		(void)fputs(c->usage, stderr);
+	} else {
+		(void)fprintf(stderr, "%.*s\ncoronet %s --help explains the options.\n",
+			(int)(options - c->usage), c->usage, c->name);
+	}
+}
+
 static int run(const struct command *c, int argc, char **argv)
 {
 	int status;
@@ -225,12 +239,13 @@ static int run(const struct command *c, int argc, char **argv)
 	if (asks_for_usage(argc, argv)) {
 		return flushed(print_help(c));
 	}
+	cn_args_set_command(c->name);
 	cn_json_init();
 	status = c->run(argc, argv);
 	if (status != CN_CMD_USAGE) {
 		return flushed(status);
 	}
-	(void)fputs(c->usage, stderr);
+	print_synopsis(c);
 	/* From these two, WRONG would be an answer. */
 	return c->run == cn_cmd_diagnose || c->run == cn_cmd_ok_to_stop ? CN_CMD_FAILED : WRONG;
 }

@@ -1,4 +1,6 @@
 # The command line.
+dep_coronet_args = declare_dependency(
+  link_with: static_library('coronet_args', 'args.c', include_directories: root_inc))
 coronet_cmd_conf = files('setup/cmd_conf.c')
 coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
@@ -41,7 +43,7 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
     dep_libcmap, dep_libcpg, dep_libvotequorum, dep_authkey, dep_preflight, dep_coronet_replica,
-    dep_dpdk_net, dep_xdp_interface],
+    dep_coronet_args, dep_dpdk_net, dep_xdp_interface],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

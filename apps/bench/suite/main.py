@@ -57,11 +57,12 @@ def baseline(path: str) -> Baseline:
 
 def parse(argv: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="coronet-bench suite", allow_abbrev=False,
+        prog="coronet-bench suite", allow_abbrev=False, usage="%(prog)s --hosts LIST [OPTION]...",
         description="Measures a running cluster over ssh: latency at fixed rates, round trips, "
         "rates by size and durable writes. The load saturates the ring. See coronet-bench(1).")
     add = parser.add_argument
-    add("--hosts", required=True, type=host_list, metavar="LIST",
+    # argparse would report a required option as missing, and not name its misspelling.
+    add("--hosts", type=host_list, metavar="LIST",
         help="nodes of one ring as ssh names them, with commas; the first is the sender")
     add("--output", default="coronet-bench", metavar="NAME",
         help="write NAME.json and NAME.html (%(default)s)")
@@ -83,6 +84,8 @@ def parse(argv: list[str]) -> argparse.Namespace:
     add("--timeout", default="30", type=seconds, metavar="SEC",
         help="give up on a host that is silent for this long (%(default)s)")
     options = parser.parse_args(argv)
+    if options.hosts is None:
+        parser.error("--hosts is required")
     if len(options.hosts) > REPLICAS_MAX and not options.no_durable:
         parser.error(f"a group has at most {REPLICAS_MAX} replicas: add --no-durable")
     if not os.access(Path(options.output + ".json").parent, os.W_OK):

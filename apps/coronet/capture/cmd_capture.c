@@ -3,6 +3,7 @@
  * `coronet dpdk capture`: asks the daemon for a capture, and reports how it has ended. All its text
  * goes to the standard error, since the standard output may be the capture.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/capture/capture_file.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
@@ -12,7 +13,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -28,22 +28,6 @@
 #define DURATION_MAX 2592000
 
 /* The command line. */
-
-static bool read_number(const char *option, uint64_t min, uint64_t max, uint64_t *ret)
-{
-	char *end;
-
-	errno = 0;
-	*ret = strtoull(optarg, &end, 10);
-	if (*optarg < '0' || *optarg > '9' || *end != '\0' || errno != 0 || *ret < min ||
-		*ret > max) {
-		(void)fprintf(stderr,
-			PREFIX "%s takes a number from %" PRIu64 " to %" PRIu64 ", not \"%s\"\n",
-			option, min, max, optarg);
-		return false;
-	}
-	return true;
-}
 
 static bool read_duration(uint32_t *ret_ms)
 {
@@ -69,17 +53,17 @@ static bool read_option(int option, struct cn_capture_request *r, const char **p
 		*path = optarg;
 		return true;
 	case 'p':
-		is_valid = read_number("--port", 0, UINT16_MAX, &v);
+		is_valid = cn_args_number("--port", optarg, 0, UINT16_MAX, &v);
 		r->port = (uint32_t)v;
 		return is_valid;
 	case 's':
 		/* 0 keeps whole packets, as in tcpdump. */
 		is_valid = strcmp(optarg, "0") == 0 ||
-			   read_number("--snaplen", CN_CAPTURE_SNAP_MIN, 262144, &v);
+			   cn_args_number("--snaplen", optarg, CN_CAPTURE_SNAP_MIN, 262144, &v);
 		r->snap_len = (uint32_t)v;
 		return is_valid;
 	case 'c':
-		return read_number("--count", 1, INT64_MAX, &r->count);
+		return cn_args_number("--count", optarg, 1, INT64_MAX, &r->count);
 	case 'd':
 		return read_duration(&r->duration_ms);
 	default:
@@ -94,13 +78,13 @@ static bool parse_options(int argc, char **argv, struct cn_capture_request *r, c
 		{"snaplen", required_argument, NULL, 's'}, {0}};
 	int option;
 
-	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((option = getopt_long(argc, argv, ":w:c:s:", options, NULL)) != -1) {
+	while ((option = cn_args_option(argc, argv, "w:c:s:", options)) != -1) {
 		if (!read_option(option, r, path)) {
 			return false;
 		}
 	}
-	return optind == argc && *path != NULL;
+	return cn_args_end_at(argc, argv, optind) &&
+	       (*path != NULL || cn_args_refuse("-w FILE is missing"));
 }
 
 /* The daemon. */

@@ -2,6 +2,7 @@
 /*
  * `coronet doctor`: whether this host suits what a configuration asks of it. Needs no daemon.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
 #include "apps/coronet/doctor/doctor_card.h"
@@ -162,16 +163,10 @@ static int run(const char *path, uint32_t nodeid)
 int cn_cmd_doctor(int argc, char **argv)
 {
 	uint32_t nodeid = 0;
-	int opt;
+	const char *path = CN_CONF_FILE;
 
-	optind = 0; /* begin anew, also after an unknown option */
-	while ((opt = getopt(argc, argv, "n:")) != -1) {
-		if (opt != 'n' || cn_conf_env_nodeid(optarg, &nodeid) != 0) {
-			return CN_CMD_USAGE;
-		}
-	}
-	if (argc - optind > 1) {
+	if (!cn_args_node_and_file(argc, argv, &nodeid, &path)) {
 		return CN_CMD_USAGE;
 	}
-	return run(optind < argc ? argv[optind] : CN_CONF_FILE, nodeid);
+	return run(path, nodeid);
 }

@@ -3,6 +3,7 @@
  * `coronet groups`: the process groups of the ring and who is in them, by libcpg's iteration;
  * and their replicas, from the status.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/groups/replica_output.h"
 #include "apps/coronet/stats/pages.h"
@@ -113,12 +114,12 @@ static int print_json(cpg_handle_t handle)
 
 int cn_cmd_groups(int argc, char **argv)
 {
-	bool json = argc == 2 && strcmp(argv[1], "--json") == 0;
+	bool json = argc > 1 && strcmp(argv[1], "--json") == 0;
 	cpg_handle_t handle;
 	cs_error_t err;
 	int rc;
 
-	if (argc > 1 && !json) {
+	if (!cn_args_end_at(argc, argv, json ? 2 : 1)) {
 		return CN_CMD_USAGE;
 	}
 	if (!read_status()) {

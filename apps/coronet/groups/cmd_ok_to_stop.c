@@ -3,6 +3,7 @@
  * `coronet ok-to-stop`: watches the status until every working replica has had time to report, and
  * then asks stop_check.c. What was reported before the command began is not believed.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/groups/stop_check.h"
 #include "apps/coronet/stats/pages.h"
@@ -14,7 +15,6 @@
 #include "rings/base/integer.h"
 
 #include <corosync/votequorum.h>
-#include <getopt.h>
 #include <poll.h>
 #include <string.h>
 
@@ -39,11 +39,11 @@ static bool parse_options(int argc, char **argv, struct options *ret)
 	static const struct option options[] = {{"wait", optional_argument, NULL, 'w'}, {0}};
 	int opt;
 
-	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'w') {
+	while ((opt = cn_args_option(argc, argv, "", options)) == 'w') {
 		uint64_t seconds = 0;
 
-		if (optarg != NULL && !cn_integer_parse(optarg, 0, WAIT_SECONDS_MAX, &seconds)) {
+		if (optarg != NULL &&
+			!cn_args_number("--wait", optarg, 0, WAIT_SECONDS_MAX, &seconds)) {
 			return false;
 		}
 		ret->deadline = optarg != NULL ? cn_clock_now() + CN_SEC(seconds) : CN_NEVER;

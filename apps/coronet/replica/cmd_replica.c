@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* `coronet replica`: its verbs and their arguments. */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
-#include "rings/base/integer.h"
 
 #include <ctype.h>
-#include <getopt.h>
-#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
@@ -42,36 +40,27 @@ static const struct verb {
 	const char *name;
 	int (*run)(const struct cn_replica_args *args);
 	const char *options; /**< their letters in the table above */
+	const char *first;   /**< the name of its first argument */
 	/** Its second argument; a version is optional. */
 	enum second { NOTHING, ID, SESSION, DIRECTORY, VERSION } second;
 } verbs[] = {
-	{"create", cn_replica_cmd_create, "", DIRECTORY},
-	{"add", cn_replica_cmd_add, "t", ID},
-	{"remove", cn_replica_cmd_remove, "t", ID},
-	{"upgrade", cn_replica_cmd_upgrade, "t", VERSION},
-	{"snapshot", cn_replica_cmd_snapshot, "t", NOTHING},
-	{"check", cn_replica_cmd_check, "t", NOTHING},
-	{"trust", cn_replica_cmd_trust, "t", ID},
-	{"retire", cn_replica_cmd_retire, "t", NOTHING},
-	{"verify", cn_replica_cmd_verify, "", NOTHING},
-	{"convert", cn_replica_cmd_convert, "", NOTHING},
-	{"dump", cn_replica_cmd_dump, "ACFPTcfgkst", NOTHING},
-	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
-	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
-	{"mirror", cn_replica_cmd_mirror, "1CPTacgkt", DIRECTORY},
-	{"sessions", cn_replica_cmd_sessions, "jt", NOTHING},
-	{"end-session", cn_replica_cmd_end_session, "t", SESSION},
+	{"create", cn_replica_cmd_create, "", "GROUP", DIRECTORY},
+	{"add", cn_replica_cmd_add, "t", "GROUP", ID},
+	{"remove", cn_replica_cmd_remove, "t", "GROUP", ID},
+	{"upgrade", cn_replica_cmd_upgrade, "t", "GROUP", VERSION},
+	{"snapshot", cn_replica_cmd_snapshot, "t", "GROUP", NOTHING},
+	{"check", cn_replica_cmd_check, "t", "GROUP", NOTHING},
+	{"trust", cn_replica_cmd_trust, "t", "GROUP", ID},
+	{"retire", cn_replica_cmd_retire, "t", "GROUP", NOTHING},
+	{"verify", cn_replica_cmd_verify, "", "DIRECTORY", NOTHING},
+	{"convert", cn_replica_cmd_convert, "", "DIRECTORY", NOTHING},
+	{"dump", cn_replica_cmd_dump, "ACFPTcfgkst", "DIRECTORY or SERVICE", NOTHING},
+	{"recover", cn_replica_cmd_recover, "ioy", "DIRECTORY", NOTHING},
+	{"keygen", cn_replica_cmd_keygen, "", "FILE", NOTHING},
+	{"mirror", cn_replica_cmd_mirror, "1CPTacgkt", "SERVICE", DIRECTORY},
+	{"sessions", cn_replica_cmd_sessions, "jt", "GROUP", NOTHING},
+	{"end-session", cn_replica_cmd_end_session, "t", "GROUP", SESSION},
 };
-
-static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
-{
-	if (!cn_integer_parse(text, 1, max, ret)) {
-		(void)cn_replica_cmd_fail(
-			"%s must be a number from 1 to %" PRIu64 ", not \"%s\"", what, max, text);
-		return false;
-	}
-	return true;
-}
 
 /** Reads the date, and what there is of the time of day. Returns the rest, or NULL. */
 static const char *parse_calendar(const char *text, struct tm *ret)
@@ -118,7 +107,7 @@ static bool parse_time(const char *text, uint64_t *ret_ns)
 static bool parse_u32(const char *what, const char *text, uint32_t *ret)
 {
 	uint64_t number = 0;
-	const bool ok = parse_number(what, text, UINT32_MAX, &number);
+	const bool ok = cn_args_number(what, text, 1, UINT32_MAX, &number);
 
 	*ret = (uint32_t)number;
 	return ok;
@@ -165,14 +154,14 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 		args->key_file = optarg;
 		return true;
 	case 'f':
-		return parse_number("--from", optarg, INT64_MAX, &args->from);
+		return cn_args_number("--from", optarg, 1, INT64_MAX, &args->from);
 	case 'o':
 		args->own_state = true;
 		return true;
 	case 's':
 		return parse_time(optarg, &args->since_ns);
 	case 't':
-		if (!parse_number("--timeout", optarg, TIMEOUT_MAX_S, &seconds)) {
+		if (!cn_args_number("--timeout", optarg, 1, TIMEOUT_MAX_S, &seconds)) {
 			return false;
 		}
 		args->timeout_ns = CN_SEC(seconds);
@@ -183,23 +172,46 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 	}
 }
 
+static bool takes_option(const struct verb *verb, int letter)
+{
+	for (const struct option *o = options; o->name != NULL; o++) {
+		if (o->val == letter) {
+			return strchr(verb->options, letter) != NULL ||
+			       cn_args_refuse("%s has no option --%s", verb->name, o->name);
+		}
+	}
+	return false; /* cn_args_option() has named it */
+}
+
+static bool has_arguments(const struct verb *verb, enum second second, int n, char **words)
+{
+	static const char *const names[] = {
+		[ID] = "ID", [SESSION] = "SESSION", [DIRECTORY] = "DIR", [VERSION] = "VERSION"};
+	const int n_wanted = second != NOTHING ? 2 : 1;
+
+	if (n < n_wanted) {
+		return cn_args_refuse(
+			"%s: %s is missing", verb->name, n == 0 ? verb->first : names[second]);
+	}
+	return cn_args_end_at(n, words, n_wanted);
+}
+
 static int run(const struct verb *verb, int argc, char **argv)
 {
 	struct cn_replica_args args = {.timeout_ns = CN_SEC(TIMEOUT_DEFAULT_S)};
 	enum second second;
 	int letter;
 
-	opterr = 0;
-	while ((letter = getopt_long(argc, argv, "", options, NULL)) != -1) {
-		if (strchr(verb->options, letter) == NULL || !parse_option(letter, &args)) {
+	while ((letter = cn_args_option(argc, argv, "", options)) != -1) {
+		if (!takes_option(verb, letter) || !parse_option(letter, &args)) {
 			return CN_CMD_USAGE;
 		}
 	}
 	second = verb->second == VERSION && argc - optind == 1 ? NOTHING : verb->second;
-	if (argc - optind != (second != NOTHING ? 2 : 1) ||
+	if (!has_arguments(verb, second, argc - optind, argv + optind) ||
 		(second == ID && !parse_u32("ID", argv[optind + 1], &args.id)) ||
-		(second == SESSION &&
-			!parse_number("SESSION", argv[optind + 1], INT64_MAX, &args.session)) ||
+		(second == SESSION && !cn_args_number("SESSION", argv[optind + 1], 1, INT64_MAX,
+					      &args.session)) ||
 		(second == VERSION && !parse_u32("VERSION", argv[optind + 1], &args.version))) {
 		return CN_CMD_USAGE;
 	}
@@ -233,5 +245,5 @@ int cn_cmd_replica(int argc, char **argv)
 				       : status;
 		}
 	}
-	return CN_CMD_USAGE;
+	return cn_args_refuse_verb(argv[1]);
 }

@@ -3,6 +3,7 @@
  * `coronet serve`: one thread that reads the daemon once a second, and answers HTTP requests from
  * what it has read.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/documents.h"
 #include "apps/coronet/serve/embedded.h"
@@ -15,7 +16,6 @@
 #include "rings/base/clock.h"
 
 #include <errno.h>
-#include <getopt.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -234,10 +234,10 @@ int cn_cmd_serve(int argc, char **argv)
 	int opt;
 	int rc;
 
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'l') {
+	while ((opt = cn_args_option(argc, argv, "", options)) == 'l') {
 		address = optarg;
 	}
-	if (opt != -1 || optind != argc) {
+	if (opt != -1 || !cn_args_end_at(argc, argv, optind)) {
 		return CN_CMD_USAGE;
 	}
 	rc = cn_listener_open(address, &listener, errbuf, sizeof errbuf);

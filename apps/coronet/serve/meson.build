@@ -9,7 +9,7 @@ serve_embedded = custom_target('serve_embedded',
   output: 'embedded.c',
   command: [find_program('python3'), '@INPUT0@', '--output', '@OUTPUT@', '@INPUT1@', serve_page])
 
-serve_deps = [dep_coronet_status, dep_ipc_proto, dep_microhttpd]
+serve_deps = [dep_coronet_args, dep_coronet_status, dep_ipc_proto, dep_microhttpd]
 serve_lib = static_library('coronet_serve',
   '../stats/xstats_output.c',
   'cmd_serve.c',

@@ -3,6 +3,7 @@
  * `coronet conf`: what the daemon would make of a file, without a daemon. Findings go to standard
  * error, results to standard output.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_diff.h"
@@ -66,24 +67,9 @@ static int check_or_print(int argc, char **argv)
 {
 	const char *path = CN_CONF_FILE;
 	uint32_t nodeid = 0;
-	int opt;
 
-	optind = 0; /* begin anew, also after an unknown option */
-	while ((opt = getopt(argc, argv, "n:")) != -1) {
-		if (opt != 'n') {
-			return CN_CMD_USAGE;
-		}
-		if (cn_conf_env_nodeid(optarg, &nodeid) != 0) {
-			(void)fprintf(stderr, "error: -n \"%s\": expected numbers from 1 to %u\n",
-				optarg, UINT32_MAX);
-			return CN_CMD_USAGE;
-		}
-	}
-	if (argc - optind > 1) {
+	if (!cn_args_node_and_file(argc, argv, &nodeid, &path)) {
 		return CN_CMD_USAGE;
-	}
-	if (optind < argc) {
-		path = argv[optind];
 	}
 	return load(path, nodeid, strcmp(argv[0], "print") == 0);
 }
@@ -108,7 +94,12 @@ static int diff(int argc, char **argv)
 	struct cn_conf_tree trees[2] = {0};
 	struct cn_conf_changes changes = {0};
 
-	if (argc != 3) {
+	if (argc < 3) {
+		(void)cn_args_refuse("diff needs two files, OLD and NEW");
+		return CN_CMD_USAGE;
+	}
+	if (argc > 3) {
+		(void)cn_args_refuse_word(argv[argv[1][0] == '-' ? 1 : 3]);
 		return CN_CMD_USAGE;
 	}
 	const char *const paths[2] = {argv[1], argv[2]};
@@ -133,7 +124,7 @@ static int diff(int argc, char **argv)
 int cn_cmd_conf(int argc, char **argv)
 {
 	if (argc < 2) {
-		return CN_CMD_USAGE;
+		return cn_args_refuse_verb(NULL);
 	}
 	if (strcmp(argv[1], "check") == 0 || strcmp(argv[1], "print") == 0) {
 		return check_or_print(argc - 1, argv + 1);
@@ -141,8 +132,11 @@ int cn_cmd_conf(int argc, char **argv)
 	if (strcmp(argv[1], "diff") == 0) {
 		return diff(argc - 1, argv + 1);
 	}
-	if (strcmp(argv[1], "doc") == 0 && argc == 2) {
+	if (strcmp(argv[1], "doc") == 0) {
+		if (!cn_args_end_at(argc, argv, 2)) {
+			return CN_CMD_USAGE;
+		}
 		return cn_schema_print_markdown(stdout) == 0 ? CN_CMD_OK : CN_CMD_FAILED;
 	}
-	return CN_CMD_USAGE;
+	return cn_args_refuse_verb(argv[1]);
 }

@@ -4,6 +4,7 @@
  * from: the file, a client that has set it since, or the default. The values are those of the
  * daemon's database; the file is read here. The verbs that need no daemon go on to cmd_conf.c.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
 #include "controlplane/config/apply/conf_apply.h"
@@ -18,6 +19,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /** Longest value that is shown [bytes]. */
 #define VALUE_MAX 512
@@ -228,7 +230,11 @@ int cn_cmd_config(int argc, char **argv)
 	if (argc < 2 || strcmp(argv[1], "show") != 0) {
 		return cn_cmd_conf(argc, argv);
 	}
-	if (argc > 3) {
+	if (argc == 3 && argv[2][0] == '-' && access(argv[2], F_OK) != 0) {
+		(void)cn_args_refuse_word(argv[2]);
+		return CN_CMD_FAILED; /* as for any file that is missing */
+	}
+	if (!cn_args_end_at(argc, argv, 3)) {
 		return CN_CMD_USAGE;
 	}
 	/* It tells apart a daemon that is not there, hangs, or does not admit us. */

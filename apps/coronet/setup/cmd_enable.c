@@ -4,6 +4,7 @@
  * mean when they name corosync.service, and whose client libraries its programs load. Everything is
  * symbolic links, so that both packages stay as they are.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "controlplane/storage/durable_file.h"
 #include "rings/base/bits.h"
@@ -224,10 +225,14 @@ static const char *take_root(int argc, char **argv, bool *ret_force)
 	for (int i = 1; i < argc; i++) {
 		if (strcmp(argv[i], "--force") == 0) {
 			force = true;
-		} else if (strcmp(argv[i], "--root") == 0 && ++i < argc && argv[i][0] == '/' &&
-			   strlen(argv[i]) < PATH_MAX / 2) {
+		} else if (strcmp(argv[i], "--root") != 0) {
+			(void)cn_args_refuse_word(argv[i]);
+			return NULL;
+		} else if (++i < argc && argv[i][0] == '/' && strlen(argv[i]) < PATH_MAX / 2) {
 			root = strcmp(argv[i], "/") == 0 ? "" : argv[i];
 		} else {
+			(void)cn_args_refuse("--root needs an absolute path, not \"%s\"",
+				i < argc ? argv[i] : "");
 			return NULL;
 		}
 	}

@@ -5,6 +5,7 @@
  * configuration. init_conf.c makes the text.
  */
 #include "apps/authkey.h"
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/setup/init_conf.h"
 #include "controlplane/config/apply/conf_apply.h"
@@ -12,7 +13,6 @@
 #include "controlplane/storage/staged_file.h"
 
 #include <errno.h>
-#include <getopt.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,7 +87,7 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 
 	c->cluster_name = "coronet";
 	c->wants_encryption = true;
-	while ((opt = getopt_long(argc, argv, "", longs, NULL)) != -1) {
+	while ((opt = cn_args_option(argc, argv, "", longs)) != -1) {
 		switch (opt) {
 		case 'n':
 			c->cluster_name = optarg;

@@ -3,6 +3,7 @@
  * `coronet stats`: every counter of the data plane, of membership and of the clients' rings, one a
  * line, or in Prometheus's text format together with the gauges of the status.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/stats/counters.h"
@@ -11,7 +12,6 @@
 #include "controlplane/status/status_page.h"
 #include "rings/base/clock.h"
 
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -67,12 +67,11 @@ static bool parse_options(int argc, char **argv, struct form *ret)
 	int opt;
 
 	*ret = (struct form){0};
-	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'p') {
+	while ((opt = cn_args_option(argc, argv, "", options)) == 'p') {
 		ret->prometheus = true;
 	}
 	ret->prefix = argv[optind];
-	return opt == -1 && argc - optind <= 1;
+	return opt == -1 && cn_args_end_at(argc, argv, optind + 1);
 }
 
 int cn_cmd_stats(int argc, char **argv)

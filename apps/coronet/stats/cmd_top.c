@@ -3,6 +3,7 @@
  * `coronet top`: what the ring does now, as this node sees it. On a terminal the screen is written
  * anew each time; into a file or a pipe each look is a block of lines.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/keyboard.h"
 #include "apps/coronet/stats/pages.h"
@@ -14,7 +15,6 @@
 #include "ipc-shm/proto/attach.h"
 #include "rings/base/clock.h"
 
-#include <getopt.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,23 +37,29 @@ static bool take_options(int argc, char **argv, struct options *ret)
 	int opt;
 
 	*ret = (struct options){.interval_s = 1};
-	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) != -1) {
-		char *end = optarg;
+	while ((opt = cn_args_option(argc, argv, "", options)) != -1) {
+		char *end;
+
 		if (opt == 'a') {
 			ret->detail = CN_DETAIL_ALL;
-			continue;
-		}
-		if (opt == 'i') {
+		} else if (opt == 'i') {
 			ret->interval_s = strtod(optarg, &end);
+			if (*end != '\0' || !(ret->interval_s >= 0.1 && ret->interval_s <= 3600)) {
+				return cn_args_refuse(
+					"--interval must be 0.1 to 3600 seconds, not \"%s\"",
+					optarg);
+			}
 		} else if (opt == 'c') {
 			ret->count = strtoul(optarg, &end, 10);
-		}
-		if (end == optarg || *end != '\0' || (opt == 'c' && ret->count == 0)) {
+			if (*end != '\0' || ret->count == 0) {
+				return cn_args_refuse(
+					"--count must be a number above 0, not \"%s\"", optarg);
+			}
+		} else {
 			return false;
 		}
 	}
-	return optind == argc && ret->interval_s >= 0.1 && ret->interval_s <= 3600;
+	return cn_args_end_at(argc, argv, optind);
 }
 
 /** What is seen at one time. */

@@ -2,6 +2,7 @@
 /*
  * The commands that read the daemon's status once: `status`, `diagnose`, `members` and `engines`.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/diagnose/diagnose.h"
 #include "apps/coronet/diagnose/diagnose_file.h"
@@ -9,8 +10,6 @@
 #include "apps/coronet/status/status_json.h"
 #include "apps/coronet/status/status_text.h"
 #include "rings/base/clock.h"
-
-#include <getopt.h>
 
 static struct cn_status status; /* too large for the stack */
 
@@ -27,12 +26,11 @@ static bool parse_options(int argc, char **argv, struct options *ret)
 	int opt;
 
 	*ret = (struct options){.detail = CN_DETAIL_FOLDED};
-	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'j' || opt == 'a') {
+	while ((opt = cn_args_option(argc, argv, "", options)) == 'j' || opt == 'a') {
 		ret->json |= opt == 'j';
 		ret->detail = CN_DETAIL_ALL;
 	}
-	return opt == -1 && optind == argc;
+	return opt == -1 && cn_args_end_at(argc, argv, optind);
 }
 
 static int fail(const char *command, const char *why)
@@ -87,7 +85,7 @@ int cn_cmd_diagnose(int argc, char **argv)
 
 int cn_cmd_members(int argc, char **argv)
 {
-	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+	int rc = cn_args_end_at(argc, argv, 1) ? read_status(argv[0]) : CN_CMD_USAGE;
 
 	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.members.n; i++) {
 		(void)puts(cn_status_text_member(&status, status.members.id[i]).text);
@@ -97,7 +95,7 @@ int cn_cmd_members(int argc, char **argv)
 
 int cn_cmd_engines(int argc, char **argv)
 {
-	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+	int rc = cn_args_end_at(argc, argv, 1) ? read_status(argv[0]) : CN_CMD_USAGE;
 
 	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.n_engines; i++) {
 		(void)puts(cn_status_text_engine(&status, &status.engine[i]).text);

@@ -2,6 +2,7 @@
 /*
  * `coronet dpdk` and `coronet rdma`: the ports of a running daemon.
  */
+#include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/stats/xstats_output.h"
@@ -118,7 +119,7 @@ static bool read_stats_arguments(int argc, char **argv, uint32_t *port, bool *js
 		if (strcmp(argv[i], "--json") == 0) {
 			*json = true;
 		} else if (has_port || !read_port(argv[i], port)) {
-			return false;
+			return cn_args_refuse_word(argv[i]);
 		} else {
 			has_port = true;
 		}
@@ -129,16 +130,19 @@ static bool read_stats_arguments(int argc, char **argv, uint32_t *port, bool *js
 int cn_cmd_dpdk(int argc, char **argv)
 {
 	const char *verb = argc > 1 ? argv[1] : "";
-	bool json = argc == 3 && strcmp(argv[2], "--json") == 0;
-	bool ports = strcmp(verb, "ports") == 0 && (argc == 2 || json);
+	bool json = argc > 2 && strcmp(argv[2], "--json") == 0;
+	bool ports = strcmp(verb, "ports") == 0;
 	const struct cn_stats_page *page;
 	uint32_t port = 0;
 
 	if (strcmp(verb, "capture") == 0) {
 		return cn_cmd_capture(argc - 1, argv + 1);
 	}
-	if (!ports &&
-		(strcmp(verb, "stats") != 0 || !read_stats_arguments(argc, argv, &port, &json))) {
+	if (!ports && strcmp(verb, "stats") != 0) {
+		return cn_args_refuse_verb(argv[1]);
+	}
+	if (!(ports ? cn_args_end_at(argc, argv, json ? 3 : 2)
+		    : read_stats_arguments(argc, argv, &port, &json))) {
 		return CN_CMD_USAGE;
 	}
 	page = map_counters("dpdk");
@@ -150,11 +154,14 @@ int cn_cmd_dpdk(int argc, char **argv)
 
 int cn_cmd_rdma(int argc, char **argv)
 {
-	const char *verb = argc == 2 ? argv[1] : "";
+	const char *verb = argc > 1 ? argv[1] : "";
 	bool status = strcmp(verb, "status") == 0;
 	const struct cn_stats_page *page;
 
 	if (!status && strcmp(verb, "stats") != 0) {
+		return cn_args_refuse_verb(argv[1]);
+	}
+	if (!cn_args_end_at(argc, argv, 2)) {
 		return CN_CMD_USAGE;
 	}
 	page = map_counters("rdma");

@@ -4,7 +4,7 @@ foreach name : ['histogram', 'load_modes', 'load_options', 'load_session', 'load
 endforeach
 
 test('apps_cmd_conf', executable('test_cmd_conf', 'test_cmd_conf.c', coronet_cmd_conf,
-  dependencies: [dep_unit, dep_preflight]), suite: 'unit')
+  dependencies: [dep_unit, dep_coronet_args, dep_preflight]), suite: 'unit')
 
 foreach name : ['diagnose', 'replica_status', 'status_output']
   test('apps_' + name, executable('test_' + name, 'test_' + name + '.c',
@@ -16,7 +16,7 @@ test('apps_fold', executable('test_fold', 'test_fold.c', coronet_pages, coronet_
   coronet_top_members, dependencies: [dep_unit, dep_coronet_serve]),
   suite: 'unit')
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
-  dependencies: [dep_unit, dep_ipc_proto,
+  dependencies: [dep_unit, dep_coronet_args, dep_ipc_proto,
     dep_dpdk_net, dep_preflight, dep_xdp_interface]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')

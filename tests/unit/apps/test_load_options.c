@@ -68,6 +68,13 @@ static void parse__mode_alone__defaults(void **state)
 	assert_true(opt.verify_full);
 }
 
+static void parse__wrong_letter_behind_long_option__named(void **state)
+{
+	(void)state;
+	assert_int_equal(parse("latency --json -xy"), CN_LOAD_PARSED_BAD);
+	assert_non_null(strstr(said, "unknown option -x"));
+}
+
 static void parse__each_option__stored(void **state)
 {
 	(void)state;
@@ -203,6 +210,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(parse__mode_alone__defaults),
+		cmocka_unit_test(parse__wrong_letter_behind_long_option__named),
 		cmocka_unit_test(parse__each_option__stored),
 		cmocka_unit_test(parse__wrong_line__refused_with_name),
 		cmocka_unit_test(parse__long_group__refused),

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Every command of `coronet` shows its usage: with --help, -h or `help` on standard output, with a
-wrong argument on standard error. What cannot be written is a failure. None of this needs a daemon.
+wrong argument on standard error, below a line that names it. What cannot be written is a failure.
+None of this needs a daemon.
 
 usage: test_usage.py CORONET
 """
@@ -12,6 +13,27 @@ import subprocess
 import sys
 
 EMULATOR = shlex.split(os.environ.get("MESON_EXE_WRAPPER", ""))
+# The last word of each is wrong, or lacks its value.
+TYPOS = (
+    "conf chekc", "conf check --node", "conf check -n one", "conf check a surplus", "conf doc all",
+    "conf diff a b surplus", "conf show --jsno", "conf show a surplus", "doctor -n one",
+    "dpdk prots", "dpdk ports --json surplus", "dpdk stats eth0", "dpdk capture --duraton",
+    "dpdk capture --duration", "dpdk capture -c many", "dpdk capture out.pcap", "enable --root",
+    "disable --root relative", "engines all", "groups --json surplus", "init --name", "members all",
+    "ok-to-stop --wait=soon", "rdma staus", "rdma status --json", "replica trsut",
+    "replica verify a --yes", "replica verify a surplus", "replica check a --timout",
+    "replica add a --timeout", "replica add a one", "replica dump a --a", "serve --listen",
+    "serve 9405", "stats a surplus", "status --jsno", "status json", "top --interval 0.01",
+    "top --interval nan", "top --count many", "top --count", "top 5")
+OTHERS = {"conf": "subcommand", "dpdk": "subcommand", "rdma": "subcommand", "replica": "subcommand",
+          "conf diff a": "NEW", "conf diff --all a b": "--all", "dpdk capture": "-w FILE",
+          "replica add": "GROUP", "replica add a": "ID", "replica mirror a": "DIR",
+          "status --json=yes": "--json", "status -xy": "x"}
+
+
+def names(err, command, word):
+    """Whether the first line names the word, and stays on a terminal of 24 lines."""
+    return re.match(f"coronet {command}.*: .*{re.escape(word)}", err) and err.count("\n") < 24
 
 
 def run(*argv):
@@ -23,7 +45,7 @@ def run(*argv):
 
 def main(coronet):
     """Prints what is wrong; exit status 1 if anything is."""
-    commands = re.findall(r"^  (\w+) ", run(coronet, "help")[1], re.M)
+    commands = re.findall(r"^  ([\w-]+) ", run(coronet, "help")[1], re.M)
     wrong = [] if {"conf", "diagnose", "help"} <= set(commands) else [f"commands: {commands}"]
     for name in commands:
         status, usage, err = run(coronet, name, "--help")
@@ -35,10 +57,14 @@ def main(coronet):
         if name in ("help", "version"):
             continue
         status, out, err = run(coronet, name, "--no-such-option")
-        # 1 from diagnose means that something is wrong with the cluster.
-        if (status, out) != (2 if name == "diagnose" else 1, "") or not err.endswith(
-                usage.rsplit("\n\n", 1)[0] + "\n"):
+        # From these two, 1 would be an answer about the cluster.
+        if ((status, out) != (2 if name in ("diagnose", "ok-to-stop") else 1, "")
+                or not names(err, name, "--no-such-option") or usage.splitlines()[0] not in err):
             wrong.append(f"{name} --no-such-option: {status}, {out!r}, {err!r}")
+    for line, named in [*((line, re.split("[ =]", line)[-1]) for line in TYPOS), *OTHERS.items()]:
+        status, out, err = run(coronet, *line.split())
+        if status not in (1, 2) or out or not names(err, line.split()[0], named):
+            wrong.append(f"{line}: {status}, {out!r}, {err!r:.200}")
     for option, name in (("-h", "help"), ("--help", "help"), ("-v", "version"), ("-V", "version"),
                          ("--version", "version")):
         if run(coronet, option) != run(coronet, name):

@@ -105,7 +105,7 @@ objection()
 			;;
 		Inst*)
 			is_service "$package" || continue
-			! was_unit "$package.service" || echo "this host has its own $package.service"
+			! was_unit "$package.service" || echo "$package.service exists already"
 			! would_start "$package" || echo "$policy would let $package start"
 			;;
 		esac

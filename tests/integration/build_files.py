@@ -5,7 +5,10 @@ cluster and each client, so the slow answers are kept."""
 import functools
 import os
 import re
+import shutil
 import subprocess
+
+from netns_errors import NotInstalled
 
 
 @functools.cache
@@ -45,3 +48,16 @@ def system_folder(soname):
         if line.split()[:1] == [soname]:
             return os.path.dirname(line.rpartition("=> ")[2].strip())
     return None
+
+
+def real_corosync():
+    """(the host's Corosync, the folder of its libraries); NotInstalled if it has none."""
+    daemon = shutil.which("corosync", path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
+    libdir = system_folder("libcpg.so.4")
+    if daemon is None or libdir is None:
+        raise NotInstalled("not installed: corosync, or its libcpg")
+    # After coronet-corosync or `coronet enable`, a test would compare Coronet with itself.
+    for path in (daemon, f"{libdir}/libcpg.so.4"):
+        if re.search(r"/coronetd$|/coronet/lib[^/]*$", os.path.realpath(path)):
+            raise NotInstalled(f"{path} is Coronet's, and the real Corosync is needed")
+    return daemon, libdir

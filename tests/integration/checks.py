@@ -6,6 +6,7 @@ can break, and what becomes true in the end.
 """
 
 import os
+import shutil
 import sys
 import time
 import traceback
@@ -39,6 +40,13 @@ class Unsafe(Failed):
 
 class NotRun(Exception):
     """Raised by a part that this machine cannot run; the text says what is missing."""
+
+
+def need_programs(*names):
+    """Their paths; NotRun if one is not installed."""
+    if missing := [name for name in names if shutil.which(name) is None]:
+        raise NotRun(f"not installed: {', '.join(missing)}")
+    return [shutil.which(name) for name in names]
 
 
 def expect(condition, text):

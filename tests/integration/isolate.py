@@ -66,7 +66,7 @@ def enter_or_skip():
     try:
         enter()
     except Unavailable as reason:
-        print(f"SKIP: {reason}")
+        print(f"this host allows no namespaces with capabilities ({reason})")
         sys.exit(77)
 
 

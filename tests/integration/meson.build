@@ -20,6 +20,8 @@ shared_library('no_malloc', 'programs/no_malloc.c')
 if dep_dpdk.found()
   shared_library('card_faults', 'programs/card_faults.c', dependencies: [dep_dpdk, dep_threads])
 endif
+# Preloaded into other tests by test_restricted_hosts.py.
+shared_library('restricted_host', 'programs/restricted_host.c')
 # Preloaded into a daemon by disks.py.
 shared_library('bad_disk', 'programs/bad_disk.c')
 # Preloaded into a replica by test_durable_edges.py.

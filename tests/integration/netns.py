@@ -29,8 +29,9 @@ import time
 
 import build_files
 import isolate
-from checks import NotRun, Unsafe
+from checks import NotRun, need_programs
 from clusterconf import Knet, conf_text
+from netns_errors import Crashed, NetnsError as NetnsError, NotInstalled
 
 PREFIX = "10.77.0"
 PREFIX6 = "fd77:77"
@@ -44,14 +45,6 @@ ROUTED = "10.77.2"
 BRIDGE3 = "cnbr2"
 ROUTER = 254
 HERE = os.path.dirname(os.path.abspath(__file__))
-
-
-class NetnsError(Exception):
-    """A node could not be set up, or a daemon did not do what was asked of it."""
-
-
-class Crashed(NetnsError, Unsafe):
-    """A daemon has ended that nobody ended, or a sanitizer has found a fault in it."""
 
 
 class Kind:
@@ -87,14 +80,8 @@ class Corosync(Kind):
 
     name = "corosync"
 
-    def __init__(self, daemon="corosync"):
-        path = shutil.which(daemon, path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
-        if path is None:
-            raise NetnsError(f"{daemon}: not installed")
-        self.daemon = path
-        self.libdir = build_files.system_folder("libcpg.so.4")
-        if self.libdir is None:
-            raise NetnsError("libcpg.so.4: not installed")
+    def __init__(self):
+        self.daemon, self.libdir = build_files.real_corosync()
 
     def argv(self, node):
         return [self.daemon, "-f", "-c", node.conf]
@@ -264,6 +251,8 @@ class Node:
         return max(self.kind.links, len(self.addrs))
 
     def enter_argv(self, argv):
+        if os.sep not in str(argv[0]):
+            need_programs(argv[0])
         return ["nsenter", "-t", str(self.holder.pid), "-m", "-n", "-i", "-u", "--", *argv]
 
     def make(self):
@@ -374,6 +363,7 @@ class Cluster:
         transport: its name, or a Knet. family: 4 or 6, of the nodes' addresses. behind: nodes of
         another network, behind a router; for kinds that bypass the kernel, IPv4. own: folders of
         the machine instead of which each node has one of its own, empty at first."""
+        need_programs("hostname", "ip", "nft", "nsenter", "unshare")
         self.dir = os.path.join(isolate.directory(), f"c{time.monotonic_ns():x}")
         os.mkdir(self.dir)
         self.nodes = {i: Node(i, k, os.path.join(self.dir, f"n{i}"), family,
@@ -556,7 +546,8 @@ class Cluster:
         node = self.nodes[nodeid]
         full = self.env(nodeid)
         full.update(env or {})
-        argv = [shutil.which(argv[0]) or os.path.abspath(argv[0]), *argv[1:]]
+        argv = [os.path.abspath(argv[0]) if os.sep in str(argv[0]) else need_programs(argv[0])[0],
+                *argv[1:]]
         kw.setdefault("stdin", subprocess.DEVNULL)
         kw.setdefault("cwd", node.dir)
         proc = subprocess.Popen(node.enter_argv(argv), env=full, **kw)
@@ -782,7 +773,7 @@ def _run(argv, **kw):
     try:
         subprocess.run(argv, check=True, capture_output=True, text=True, **kw)
     except FileNotFoundError as e:
-        raise NetnsError(f"{argv[0]}: not installed") from e
+        raise NotInstalled(f"not installed: {argv[0]}") from e
     except subprocess.CalledProcessError as e:
         raise NetnsError(f"{' '.join(argv)}: {e.stderr.strip()}") from e
 

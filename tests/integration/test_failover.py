@@ -138,10 +138,7 @@ def narrow_port(args, transport, family):
 
 def beside_corosync(args):
     """Corosync logs nothing about heartbeats or about the watcher's notice."""
-    try:
-        kinds = {1: netns.Coronet.of_build(args.build), 3: netns.Corosync()}
-    except netns.NetnsError as e:
-        raise vsrun.NotRun(str(e)) from e
+    kinds = {1: netns.Coronet.of_build(args.build), 3: netns.Corosync()}
     with Run(args, vsrun.QUICK, kind={**kinds, 2: kinds[1]}) as run:
         run.up()
         run.kill(2)

@@ -140,10 +140,7 @@ def quorum(args):
 def mixed(args):
     """Beside a Corosync node the keys are read-only, and writable again without it."""
     kind = netns.Coronet.of_build(args.build)
-    try:
-        kinds = {1: kind, 2: kind, 3: netns.Corosync()}
-    except netns.NetnsError as e:
-        raise vsrun.NotRun(e) from None
+    kinds = {1: kind, 2: kind, 3: netns.Corosync()}
     with Ring(args, kinds=kinds) as r:
         r.start(1, 2)
         r.wait_ring([1, 2])

@@ -188,11 +188,8 @@ def answering_reader(args):
 
 def beside_corosync(args):
     """With a member that does not take part, the ring is slowed and nothing is announced."""
-    try:
-        kinds = {1: netns.Coronet.of_build(args.build), 2: netns.Corosync(),
-                 3: netns.Coronet.of_build(args.build)}
-    except netns.NetnsError as reason:
-        raise vsrun.NotRun(str(reason)) from reason
+    kinds = {1: netns.Coronet.of_build(args.build), 2: netns.Corosync(),
+             3: netns.Coronet.of_build(args.build)}
     with cluster(args, kind=kinds) as run:
         run.up()
         reader, senders = stop_reader(run, (1,))

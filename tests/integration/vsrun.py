@@ -303,8 +303,8 @@ def need_corosync():
     """Ends the script as one that cannot run, unless Debian's corosync is there."""
     try:
         netns.Corosync()
-    except netns.NetnsError as e:
-        print(f"corosync is not installed: {e}")
+    except NotRun as e:
+        print(e)
         sys.exit(77)
 
 

@@ -73,7 +73,7 @@ def harms():
     for reason, host in (
             ("would remove coronet-corosync", {"PLAN": "echo 'Remv coronet-corosync [1]'"}),
             ("web.service is running", {"PLAN": upgrade, "UNIT": "web.service"}),
-            ("its own corosync.service", {"UNIT": "corosync.service"}),
+            ("corosync.service exists", {"UNIT": "corosync.service"}),
             ("would let corosync start", {"programs": {"policy-rc.d": "exit 0"}}),
             ("apt says: no such package", {"PLAN": "echo 'E: no such package'; exit 100"})):
         text, asked = run(CLUSTER, **host)

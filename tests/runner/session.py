@@ -60,7 +60,8 @@ def _meson_result(suite, build, row):
     text = (row.get("stdout") or "") + (row.get("stderr") or "")
     skipped = re.findall(r"^\[  SKIPPED \] (\w+)$", text, re.M)
     if state == PASSED and skipped:
-        state, text = NOT_RUN, "cases that cannot run here: " + ", ".join(sorted(set(skipped)))
+        why = "; ".join(sorted(set(re.findall(r"(?m)^NOT RUN: (.*)", text)))) or "no reason given"
+        state, text = NOT_RUN, f"{', '.join(sorted(set(skipped)))}: {why}"
     if row["result"] == "TIMEOUT":
         text += "\ntimed out"
     return Result(suite, build.name, row["name"].split(" / ")[-1], state, row["duration"], text)

@@ -29,7 +29,7 @@ NOT_DEFERRED = re.compile(f"^(?!({'|'.join(DEFERRED)})$)")
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
               "test_dpdk_prefix.py", "test_disk_manual.py", "test_quickstart_root.py",
-              "test_tutorial.py")
+              "test_tutorial.py", "test_restricted_hosts.py")
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.

@@ -25,6 +25,7 @@ static void make_keys(
 	enum cn_crypto_cipher cipher, enum cn_crypto_hash hash, struct cn_crypto_key **ret)
 {
 	if (!__builtin_cpu_supports("avx2")) {
+		print_message("NOT RUN: this CPU has no AVX2\n");
 		skip();
 	}
 	assert_int_equal(

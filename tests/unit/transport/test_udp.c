@@ -413,6 +413,7 @@ static void segments_refused(int error)
 	net_open(&net, &(struct net_want){.n = 2});
 	if (net.node[0].t->offload.state == CN_OFFLOAD_OFF) {
 		net_close(&net);
+		print_message("NOT RUN: this kernel has no UDP offload\n");
 		skip();
 	}
 	fail_with = error;
@@ -730,6 +731,7 @@ static void udp_tx__ipv6__to_itself_and_from_a_socket(void **state)
 
 	(void)state;
 	if (fd < 0) {
+		print_message("NOT RUN: this host has no IPv6\n");
 		skip();
 	}
 	net_open(&net, &(struct net_want){.n = 1, .ipv6 = true, .only_listed = true});
@@ -737,7 +739,8 @@ static void udp_tx__ipv6__to_itself_and_from_a_socket(void **state)
 	if (net.ops->check(net.node[0].t, false) != CN_LINK_UP) {
 		net_close(&net);
 		assert_int_equal(close(fd), 0);
-		skip(); /* no ::1 on this host */
+		print_message("NOT RUN: this host has no address ::1\n");
+		skip();
 	}
 	assert_int_equal(caps.mcast_max, 1407);
 	n = cn_socket_address(&net.peers[0].addr, &to);

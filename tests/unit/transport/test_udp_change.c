@@ -202,6 +202,7 @@ static void udp_tx__segments_refused__sent_singly_for_a_while(void **state)
 		net_open(&net, &(struct net_want){.n = 2});
 		if (!offloads(&net)) {
 			net_close(&net);
+			print_message("NOT RUN: this kernel has no UDP offload\n");
 			skip();
 		}
 		fail_with = errors[i];
@@ -280,6 +281,7 @@ static void skip_without_ipv6(void)
 	int fd = socket(AF_INET6, SOCK_DGRAM, 0);
 
 	if (fd < 0) {
+		print_message("NOT RUN: this host has no IPv6\n");
 		skip();
 	}
 	assert_int_equal(close(fd), 0);

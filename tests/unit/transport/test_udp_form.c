@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <setjmp.h>
@@ -28,12 +29,29 @@
 
 static bool in_namespace;
 
+/**
+ * Ubuntu grants an ordinary user a namespace, but no capability to raise its loopback. A child
+ * tries that, because there is no way back to the host's loopback.
+ */
+static bool has_namespaces(void)
+{
+	struct ifreq req = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0) {
+		_exit(unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0 ||
+			ioctl(socket(AF_INET, SOCK_DGRAM, 0), SIOCSIFFLAGS, &req) != 0);
+	}
+	return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
 static int enter_namespace(void **state)
 {
 	(void)state;
-	in_namespace = unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0;
+	in_namespace = has_namespaces() && unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0;
 	if (!in_namespace) {
-		print_message("no user namespace allowed here: cases are skipped\n");
+		print_message("NOT RUN: this host allows no namespaces with capabilities\n");
 	}
 	return 0;
 }

@@ -139,9 +139,19 @@ void ending_wait(uint32_t tokens)
 	cn_sim_until(run.sim, run.sim->now + tokens * run.sim->opt.token);
 }
 
+/**
+ * A replica that restarts on a slow disk replays its log at that disk's pace. So each read that has
+ * advanced a replay earns the time of two requests: its own, and a check of the files before it.
+ */
+static cn_ns settle_time(uint64_t n_replay_reads)
+{
+	return SETTLE_TOKENS * run.sim->opt.token + 2 * n_replay_reads * run.sync_time;
+}
+
 static bool settle(bool may_be_too_few)
 {
 	const cn_ns since = run.sim->now;
+	const uint64_t n_reads = run.n_replay_reads;
 
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		run.slots[i].last_number = 0;
@@ -159,7 +169,7 @@ static bool settle(bool may_be_too_few)
 			standing() != ENOUGH) {
 			break;
 		}
-		if (run.sim->now >= since + SETTLE_TOKENS * run.sim->opt.token ||
+		if (run.sim->now >= since + settle_time(run.n_replay_reads - n_reads) ||
 			run.sim->n_events >= run.sim->max_events) {
 			note(s, "is stuck");
 			VIOLATE("D5", "replica %u makes no progress; its reason is %u", s->node->id,
@@ -220,6 +230,15 @@ static uint64_t n_fallbacks(void)
 	return n;
 }
 
+/**
+ * Disks that turn slow at once may cost one election, since a snapshot's chunks were queued for a
+ * fast disk. Without reports its proposer knows no time, so a sole voter proposes again with one.
+ */
+static uint64_t epochs_for_slow_disks(void)
+{
+	return !run.has_reports && run.slots[0].d->history.voters.n == 1 ? 2 : 1;
+}
+
 static void slow_all_disks(void)
 {
 	const uint64_t epoch = run.slots[0].d->election.epoch;
@@ -231,7 +250,8 @@ static void slow_all_disks(void)
 	run.sync_time = run.limits.first_timeout + below(3 * run.limits.first_timeout);
 	if (settle(true) && ending_n_incidents() == n_incidents &&
 		run.slots[0].node->ring.seq == ring &&
-		(run.slots[0].d->election.epoch > epoch + 1 || n_fallbacks() != fallbacks)) {
+		(run.slots[0].d->election.epoch > epoch + epochs_for_slow_disks() ||
+			n_fallbacks() != fallbacks)) {
 		VIOLATE("D11", "slow disks have cost %lu elections and %lu fallbacks",
 			run.slots[0].d->election.epoch - epoch, n_fallbacks() - fallbacks);
 	}

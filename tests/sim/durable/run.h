@@ -206,7 +206,8 @@ struct run {
 	uint64_t first_epoch;   /**< of `history` */
 	uint64_t n_before;      /**< writes before `history`; known once that has one */
 	uint64_t n_incarnations, n_records;
-	uint32_t n_acked; /**< the ordinal of the latest write that was acknowledged */
+	uint64_t n_replay_reads; /**< that have given a replica its next entries to apply */
+	uint32_t n_acked;        /**< the ordinal of the latest write that was acknowledged */
 	CN_TRACE_VEC(struct write) writes;
 	CN_TRACE_VEC(struct fact) history;
 	struct cn_durable_request request;

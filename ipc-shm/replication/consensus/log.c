@@ -46,7 +46,8 @@ void cn_durable_raise_safe(struct cn_durable *d, uint64_t index)
 	/* A snapshot, the commit of a history that the log follows, or the program's own state. */
 	cn_assert(index <= log->last.index);
 	cn_assert(index <= log->snapshot.point.index ||
-		  (d->catch_up.match == CN_MATCH_EQUAL && index <= d->history.commit) ||
+		  (d->catch_up.match == CN_MATCH_EQUAL &&
+			  index <= CN_MAX(d->history.commit, log->committed)) ||
 		  (log->state.mark == CN_MARK_NONE && index <= d->apply.skip_to));
 	log->safe = index;
 }
@@ -190,7 +191,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	cn_durable_lower_safe(d, vouched);
 	cn_durable_raise_safe(d, f->snapshot.point.index);
 	log->appended_len = d->snapshot.base_len + f->log_len;
-	d->room.capacity = r->capacity;
+	d->room.capacity = d->room.former_capacity = r->capacity;
 	cn_durable_room_note_wait(d, false);
 	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
@@ -415,6 +416,23 @@ static void update_state(struct cn_durable *d)
 	}
 }
 
+/**
+ * A replica that restarts applies its log once a new epoch has committed, which takes appends.
+ * Without room for those it applies what it knows to be committed, so that a snapshot can come
+ * first. Otherwise each restart in a shortage would let the log take more of the snapshot's room.
+ */
+static void release_committed(struct cn_durable *d)
+{
+	const struct cn_durable_log *log = &d->log;
+	const uint64_t index = CN_MIN(log->committed, log->last.index);
+
+	if (index > log->safe && cn_durable_follows(d) && !d->config.no_sync &&
+		log->state.mark == CN_MARK_NONE && cn_durable_room_is_used_up(d)) {
+		cn_durable_raise_safe(d, index);
+		cn_durable_wake(d, d->now);
+	}
+}
+
 /** After a failure or a full disk, the next attempt waits. */
 static bool may_try(struct cn_durable *d)
 {
@@ -554,6 +572,7 @@ void cn_durable_log_tick(struct cn_durable *d)
 		return;
 	}
 	update_state(d);
+	release_committed(d);
 	log->io.request.committed = committed(d);
 	if (check_files(d)) {
 		return;

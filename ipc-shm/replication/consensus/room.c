@@ -5,8 +5,8 @@
  * is left over the time that the snapshot takes. The commits slow down with the majority's logs,
  * and the writers get backpressure. With room to spare, nothing here has an effect.
  *
- * The log waits only for a snapshot that can fit. If none can, the wait would stop the writes and
- * save nothing, so the log takes what is left.
+ * While other files leave no room for a snapshot, the log goes on only as far as a snapshot will
+ * fit once they are gone. Otherwise a passing shortage would stop the group for good.
  */
 #include "ipc-shm/replication/consensus/room.h"
 
@@ -21,9 +21,14 @@ static uint64_t left_of(uint64_t limit, uint64_t used)
 }
 
 /** Files grow by segments, a quarter of `log_min`: the open one, the next, and one being freed. */
+static uint64_t free_len_of(const struct cn_durable *d, uint64_t capacity)
+{
+	return left_of(capacity, d->log.disk_len + d->host.limits.log_min / 4 * 3);
+}
+
 static uint64_t free_len(const struct cn_durable *d)
 {
-	return left_of(d->room.capacity, d->log.disk_len + d->host.limits.log_min / 4 * 3);
+	return free_len_of(d, d->room.capacity);
 }
 
 /** Each write in the log may add to the state. */
@@ -51,6 +56,26 @@ bool cn_durable_room_fits_snapshot(const struct cn_durable *d)
 	return d->room.capacity >= d->log.disk_len + CN_MAX(d->log.snapshot_len, d->room.least);
 }
 
+/**
+ * Whether a snapshot will fit when a shortage ends. Nothing tells how much room comes back, so it
+ * must fit both the disk as it was at the last snapshot, and a disk of the size in the manual.
+ */
+static bool fits_after_shortage(const struct cn_durable *d)
+{
+	const bool fits_former_disk = free_len_of(d, d->room.former_capacity) >
+				      CN_MAX(next_snapshot_len(d), d->room.least);
+	const bool fits_documented_disk = left_of(d->log.disk_len, d->config.retention) <
+					  2 * d->log.snapshot_len + d->host.limits.log_min;
+
+	return fits_former_disk && fits_documented_disk;
+}
+
+/** The free space does not show a quota, so a failed snapshot counts as a shortage too. */
+static bool shortage_stops_log(const struct cn_durable *d)
+{
+	return (!cn_durable_room_fits_snapshot(d) || d->room.least != 0) && !fits_after_shortage(d);
+}
+
 void cn_durable_room_begin(struct cn_durable *d)
 {
 	struct cn_durable_room *r = &d->room;
@@ -65,12 +90,30 @@ void cn_durable_room_note_full(struct cn_durable *d)
 	d->room.least = d->room.copied + d->host.limits.log_min / 4;
 }
 
+void cn_durable_room_note_snapshot(struct cn_durable *d)
+{
+	d->room.least = 0;
+	d->room.former_capacity = d->room.capacity;
+}
+
+/*
+ * Where not even the last snapshot would fit, an attempt would most likely only fill the disk. It
+ * is made once the log has to stop, since the state may have shrunk.
+ */
 bool cn_durable_room_is_short(const struct cn_durable *d)
 {
-	/* Where not even the last snapshot would fit, an attempt would only fill the disk. */
-	return free_len(d) <= next_snapshot_len(d) + cn_durable_applied_log_len(d) / 2 &&
-	       d->room.capacity >= d->log.disk_len + d->log.snapshot_len &&
-	       snapshot_would_help(d) && !awaits_trim(&d->log);
+	const bool is_near =
+		free_len(d) <= next_snapshot_len(d) + cn_durable_applied_log_len(d) / 2 &&
+		d->room.capacity >= d->log.disk_len + d->log.snapshot_len;
+
+	return (is_near || shortage_stops_log(d)) && snapshot_would_help(d) &&
+	       !awaits_trim(&d->log);
+}
+
+bool cn_durable_room_is_used_up(const struct cn_durable *d)
+{
+	return !d->config.own_state &&
+	       (free_len(d) <= next_snapshot_len(d) || shortage_stops_log(d));
 }
 
 uint64_t cn_durable_room_for_others(const struct cn_durable *d)
@@ -113,26 +156,35 @@ static bool waits_in_vain(const struct cn_durable *d)
 	       (d->snapshot.file != CN_FILE_OPEN || d->snapshot.is_stuck);
 }
 
-bool cn_durable_room_holds_log(struct cn_durable *d)
+/** Whether a snapshot that frees some log can come about without a further append. */
+static bool can_await_snapshot(const struct cn_durable *d)
 {
 	const bool is_whole = d->apply.phase == CN_STATE_WHOLE;
 
-	if (d->config.own_state || waits_in_vain(d)) {
+	/* A snapshot frees only what is applied. */
+	if ((is_whole || d->apply.phase == CN_STATE_RESTORING) &&
+		d->apply.point.index < d->log.safe) {
+		return true;
+	}
+	return is_whole && snapshot_would_help(d) && cn_durable_snapshot_is_due(d);
+}
+
+bool cn_durable_room_holds_log(struct cn_durable *d)
+{
+	if (d->config.own_state) {
+		return false;
+	}
+	if (CN_UNLIKELY(shortage_stops_log(d))) {
+		return d->snapshot.file == CN_FILE_OPEN || can_await_snapshot(d);
+	}
+	if (waits_in_vain(d)) {
 		return false;
 	}
 	if (d->snapshot.file == CN_FILE_OPEN ||
 		(d->snapshot.reader == CN_READER_PEER && snapshot_would_help(d))) {
 		return outruns_snapshot(d);
 	}
-	if (CN_LIKELY(free_len(d) > next_snapshot_len(d))) {
-		return false;
-	}
-	/* A snapshot frees only what is applied. Neither of these needs an append to go on. */
-	if ((is_whole || d->apply.phase == CN_STATE_RESTORING) &&
-		d->apply.point.index < d->log.safe) {
-		return true;
-	}
-	return is_whole && snapshot_would_help(d) && cn_durable_snapshot_is_due(d);
+	return free_len(d) <= next_snapshot_len(d) && can_await_snapshot(d);
 }
 
 /*

@@ -15,18 +15,22 @@ struct cn_durable_room {
 	cn_ns stalls_at; /**< while an append waits: when that becomes a stall; else 0 */
 	bool is_stalled;
 	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
-	uint64_t capacity; /**< as the store has last reported it */
-	uint64_t need;     /**< its expected length */
-	uint64_t copied;   /**< of that */
-	uint64_t budget;   /**< for the log, until it is whole */
-	uint64_t appended; /**< of that */
+	uint64_t capacity;        /**< as the store has last reported it */
+	uint64_t former_capacity; /**< at the last snapshot, or when the directory was loaded */
+	uint64_t need;            /**< its expected length */
+	uint64_t copied;          /**< of that */
+	uint64_t budget;          /**< for the log, until it is whole */
+	uint64_t appended;        /**< of that */
 };
 
 /** A snapshot begins, for the disk or a peer, or from a peer. @role owner */
 void cn_durable_room_begin(struct cn_durable *d);
 
-/** The own snapshot has met a full disk. @role owner */
+/** The own snapshot has met a full disk or quota. @role owner */
 void cn_durable_room_note_full(struct cn_durable *d);
+
+/** The directory has a new snapshot. @role owner */
+void cn_durable_room_note_snapshot(struct cn_durable *d);
 
 /** Notes whether the next append is waiting for a snapshot. @role owner */
 void cn_durable_room_note_wait(struct cn_durable *d, bool waits);
@@ -38,8 +42,11 @@ void cn_durable_room_note_wait(struct cn_durable *d, bool waits);
  */
 bool cn_durable_room_fits_snapshot(const struct cn_durable *d);
 
-/** @return whether a snapshot is due early, while it still has room. @role owner */
+/** @return whether a snapshot is due early, for lack of room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);
+
+/** @return whether more log may take room that the next snapshot needs. @role owner */
+bool cn_durable_room_is_used_up(const struct cn_durable *d);
 
 /** @return the most log before the snapshot that peers and followers may hold. @role owner */
 uint64_t cn_durable_room_for_others(const struct cn_durable *d);

@@ -113,7 +113,7 @@ static void step_done(struct cn_durable *d, const struct cn_store_request *r)
 		d->snapshot.full = d->snapshot.received;
 		d->snapshot.is_stuck = true;
 		cn_durable_release_voters(d);
-		if (!d->snapshot.received && r->error == ENOSPC) {
+		if (!d->snapshot.received && (r->error == ENOSPC || r->error == EDQUOT)) {
 			cn_durable_room_note_full(d);
 		}
 	} else if (r->result == CN_STORE_OK && r->op == CN_STORE_SNAPSHOT_WRITE) {
@@ -179,7 +179,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	}
 	d->apply.rejected = false;
 	s->n_failures = 0;
-	d->room.least = 0;
+	cn_durable_room_note_snapshot(d);
 	d->fitness.has_peers_snapshot = s->received;
 	if (s->received) {
 		d->counters.snapshots_fetched++;

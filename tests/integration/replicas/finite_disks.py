@@ -10,6 +10,7 @@ from chain import FIRST_HOST, Chain
 from checks import expect
 
 STATE_MIB, REQUEST_LEN = 200, 128 << 10
+SEGMENT_LEN = 16 << 20
 # The manual's room: three snapshots, the log that is kept, and 200 MiB.
 ROOM_MIB = 3 * STATE_MIB + 64 + 200
 
@@ -25,6 +26,24 @@ class Disks(Chain):
         for path, length in lengths.items():
             os.truncate(path, length)
         return lengths
+
+    def _reusable_len(self, node):
+        """The trimmed segments that a replica keeps are room too."""
+        return SEGMENT_LEN * sum("/spare-" in path for path in self.files(node))
+
+    def run_short(self):
+        """Other files leave too little room for a snapshot, and writes go on until that stops them.
+        Then the files shrink, again by too little."""
+        expect(self.flood(STATE_MIB // 4), "the writes stand still")
+        self.admin(1, "snapshot", "--timeout=60", "ledger")
+        expect(self.flood(STATE_MIB // 2), "the writes stand still")
+        for _ in range(2):
+            for node in self.nodes:
+                path = self.fill(node)
+                left = ((STATE_MIB - 20) << 20) - self._reusable_len(node)
+                os.truncate(path, max(os.path.getsize(path) - left, self.fillers[path]))
+            self.fresh_replicas()
+            expect(not self.flood(STATE_MIB + 20), "the disks do not fill")
 
     def restore_room(self):
         for path, length in self.fillers.items():

@@ -175,6 +175,9 @@ static int extend(const struct cn_simfs *sim, struct inode *inode, size_t len)
 	if (sim->full || len - inode->cached_len > free_len(sim)) {
 		return -ENOSPC;
 	}
+	if (sim->quota != 0 && cn_simfs_used(sim) + len - inode->cached_len > sim->quota) {
+		return -EDQUOT;
+	}
 	if (len > inode->cap) {
 		const size_t cap = CN_ALIGN_UP(CN_MAX(len, 2 * inode->cap), (size_t)SECTOR);
 
@@ -616,6 +619,11 @@ void cn_simfs_replace(struct cn_simfs *sim)
 void cn_simfs_set_capacity(struct cn_simfs *sim, uint64_t len)
 {
 	sim->capacity = len;
+}
+
+void cn_simfs_set_quota(struct cn_simfs *sim, uint64_t len)
+{
+	sim->quota = len;
 }
 
 void cn_simfs_set_full(struct cn_simfs *sim, bool full)

@@ -49,6 +49,9 @@ void cn_simfs_replace(struct cn_simfs *sim);
 /** All files together can be so long [bytes]; 0, as at first: it has no limit, and tells none. */
 void cn_simfs_set_capacity(struct cn_simfs *sim, uint64_t len);
 
+/** The same limit for a user, which the free space does not show. */
+void cn_simfs_set_quota(struct cn_simfs *sim, uint64_t len);
+
 /** While it is full, files are neither created nor made longer. */
 void cn_simfs_set_full(struct cn_simfs *sim, bool full);
 

@@ -59,7 +59,7 @@ struct cn_simfs {
 	} files[FILES_MAX];
 	uint64_t changes;
 	uint64_t reuses;
-	uint64_t capacity;
+	uint64_t capacity, quota;
 	uint64_t crash_at; /**< value of `changes` */
 	uint64_t syncs_left;
 	_Atomic uint64_t word;

@@ -129,7 +129,8 @@ static void account(struct slot *s, const struct cn_store_request *r)
 	run.marks[MARK_DISK_FULL] += r->result == CN_STORE_FULL;
 	run.n_replay_reads += r == &s->d->apply.io.request && r->op == CN_STORE_READ &&
 			      r->result == CN_STORE_OK && r->len != 0;
-	s->was_full |= cn_store_is_shortage(r->error);
+	s->was_full |=
+		cn_store_is_shortage(r->error) || (r->capacity != 0 && r->capacity != UINT64_MAX);
 	if (r->result == CN_STORE_OK && r->op == CN_STORE_TRIM) {
 		check_trim(s, r);
 	}

@@ -149,7 +149,7 @@ struct slot {
 	uint32_t n_submitted, n_executed, n_taken;
 	cn_ns disk_delay, disk_slow_until;
 	bool tear_power;              /**< the crash that is armed is a power failure */
-	bool was_full;                /**< a request has ever met a shortage */
+	bool was_full;                /**< a request has ever met or seen a shortage */
 	bool harmed;                  /**< its disk has ever had a fault that may mark it */
 	bool suspect;                 /**< and no repair has been seen since */
 	uint64_t promised, answered;  /**< the last epoch that it has stored, and answered */

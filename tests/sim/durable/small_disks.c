@@ -2,7 +2,8 @@
 /*
  * The last trial of some runs: the disks have less room than the manual asks for. The state grows
  * until a second snapshot cannot fit, and an emptied replica is refilled slowly. The others have
- * every write and room for their logs, so they must go on writing meanwhile (D18).
+ * every write and room for their logs, so they must go on writing meanwhile (D18). A log
+ * that has become as long as a snapshot may stop them, but only until the room is back.
  */
 #include "tests/sim/durable/parts.h"
 
@@ -93,6 +94,27 @@ static bool limit_room(const struct slot *except)
 	return true;
 }
 
+/** More log would leave no room for a snapshot even on a disk of the manual's size. */
+static bool a_log_is_at_its_limit(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s->d != NULL && s->d->log.snapshot_len != 0 &&
+			s->d->log.disk_len > 2 * s->d->log.snapshot_len) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool serves_with_room_back(struct slot *emptied)
+{
+	emptied->disk_delay = run.sim->opt.token / 64;
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		cn_simfs_set_capacity(s->fs, 0);
+	}
+	return operator_sees_writes(SETTLE_TOKENS);
+}
+
 void small_disks_try(void)
 {
 	struct slot *emptied = &run.slots[below(run.n_slots)];
@@ -112,6 +134,7 @@ void small_disks_try(void)
 	ending_wait(WRITE_TOKENS);
 	for (uint32_t i = 0; i < REFILL_ROUNDS; i++) {
 		if (!operator_sees_writes(WRITE_TOKENS) &&
+			!(a_log_is_at_its_limit() && serves_with_room_back(emptied)) &&
 			ending_n_incidents() == n_incidents + 1) {
 			VIOLATE("D18", "a majority with room for its logs does not serve");
 		}

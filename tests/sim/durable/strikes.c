@@ -84,8 +84,21 @@ static void end_loss(void *env, uint64_t arg)
 	((struct slot *)env)->loss_ppm = 0;
 }
 
+/** Other files fill the disk. With every other seed they leave any part of as much as is in use. */
+static void take_room(struct cn_simfs *fs, bool is_taken)
+{
+	const uint64_t used = cn_simfs_used(fs);
+
+	if (run.sim->opt.seed % 2 != 0) {
+		cn_simfs_set_full(fs, is_taken);
+	} else {
+		cn_simfs_set_capacity(
+			fs, is_taken ? used + 1 + cn_rng_scale(&run.rng, used + 1) : 0);
+	}
+}
+
 static void (*const shortages[])(struct cn_simfs *, bool) = {
-	cn_simfs_set_full, cn_simfs_refuse_overwrites, cn_simfs_refuse_opens};
+	take_room, cn_simfs_refuse_overwrites, cn_simfs_refuse_opens};
 
 static void end_shortage(void *env, uint64_t which)
 {

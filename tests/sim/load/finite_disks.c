@@ -4,7 +4,11 @@
  * grows with the writes, up to its final size. One replica may be away or emptied for a while, or
  * all snapshots may fail. Sizes are those of libcoronet, with 4 KiB for each MiB.
  *
- * W6: writes go on, and all replicas get them. W7: no append meets a full disk.
+ * In runs with shortages, other files take any share of the disks at any time, and give it back.
+ * Replicas restart meanwhile. Half of those runs have less room than the manual asks for.
+ *
+ * W6: writes go on, and all replicas get them. W7: without a shortage, no append meets a full disk.
+ * W8: a passing shortage never becomes a lasting one.
  */
 #include "tests/sim/load/finite_disks.h"
 
@@ -27,7 +31,8 @@ enum fault { NO_FAULT, ABSENT, EMPTIED, SNAPSHOTS_FAIL, N_FAULTS };
 static struct {
 	struct cn_rng rng;
 	struct cn_check *check;
-	bool verbose;
+	bool verbose, has_shortages;
+	bool is_tight; /**< the disks have one snapshot less than the manual's room */
 	uint64_t state_len, room, write_len;
 	enum fault fault;
 	struct cn_bed_replica *victim;
@@ -44,11 +49,11 @@ static void after_turn(struct cn_bed_replica *r)
 
 	/* A snapshot keeps the length that the state had at its beginning. */
 	if (r->d->snapshot.reader == CN_READER_NONE) {
-		r->n_copies =
-			(uint32_t)(CN_MIN(r->n_applied * run.write_len, run.state_len) / CHUNK_LEN);
+		r->n_copies = (uint32_t)(CN_MIN(r->n_applied * run.write_len, run.state_len) /
+					 r->chunk_len);
 	}
 	if (!io->open && io->request.op == CN_STORE_APPEND && io->request.result == CN_STORE_FULL &&
-		!cn_check_has(run.check, "W7")) {
+		!run.has_shortages && !cn_check_has(run.check, "W7")) {
 		cn_check_fail(
 			run.check, "W7", CN_TRACE_NONE, "the log has filled disk %u", r->config.id);
 	}
@@ -67,14 +72,17 @@ static void begin(void)
 	bed.limits.stream = 1u << 17;
 	bed.limits.cache = bed.limits.sequenced = 1u << 19;
 	bed.after_turn = after_turn;
-	run.state_len = (20 + below(300)) * MIB;
+	/* A smaller snapshot fits the manual's 200 MiB, whatever a shortage does. */
+	run.state_len = ((run.has_shortages ? 150 : 20) + below(300)) * MIB;
 	run.write_len = 1000 + below(3000);
 	run.fault = (enum fault)below(N_FAULTS);
 	run.victim = &bed.replicas[below(N_REPLICAS)];
 	run.room = 3 * run.state_len + retention + 200 * MIB;
+	run.is_tight = run.has_shortages && below(2) != 0;
+	run.room -= run.is_tight ? run.state_len : 0;
 	for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
 		r->config.retention = retention;
-		r->chunk_len = CHUNK_LEN;
+		r->chunk_len = run.has_shortages ? 4 * MIB : CHUNK_LEN;
 		r->disk_delay = CN_US(200) + below(CN_MS(1));
 		r->disk_is_serial = true;
 		cn_simfs_set_capacity(r->fs, run.room);
@@ -142,7 +150,7 @@ static bool write_until(uint64_t len, bool by_all, cn_ns patience)
 			}
 		}
 		cn_bed_run(STEP);
-		if (run.verbose && bed.now % CN_MS(50) == 0) {
+		if (run.verbose && bed.now % CN_MS(50) < STEP) {
 			transcribe();
 		}
 		moved_at = applied_len(by_all) != before ? bed.now : moved_at;
@@ -150,28 +158,87 @@ static bool write_until(uint64_t len, bool by_all, cn_ns patience)
 	return applied_len(by_all) >= len;
 }
 
-uint64_t cn_finite_disks_run(uint64_t seed, bool verbose, struct cn_check *check)
+static void play_fault(void)
 {
-	uint64_t n_snapshots = 0;
-	bool goes_on;
+	bool goes_on = write_until(below(run.room / 2), true, STANDSTILL_MAX);
 
-	run.rng = cn_rng_init(seed, 41);
-	run.check = check;
-	run.verbose = verbose;
-	begin();
-	if (verbose) {
-		printf("state %lu, room %lu, fault %d\n", run.state_len, run.room, run.fault);
-	}
-	goes_on = write_until(below(run.room / 2), true, STANDSTILL_MAX);
 	set_fault(true);
 	goes_on &= write_until(applied_len(false) + run.room, false,
 			   run.fault == SNAPSHOTS_FAIL ? CN_SEC(2) : STANDSTILL_MAX) ||
 		   run.fault == SNAPSHOTS_FAIL;
 	set_fault(false);
 	if (!goes_on || !write_until(applied_len(false) + run.room / 2, true, STANDSTILL_MAX)) {
-		cn_check_fail(check, "W6", CN_TRACE_NONE, "writes stand still at %lu bytes",
+		cn_check_fail(run.check, "W6", CN_TRACE_NONE, "writes stand still at %lu bytes",
 			applied_len(true));
 	}
+}
+
+/** The log can take the most if the room that is left is just too little for a snapshot. */
+static void take_room(void)
+{
+	const bool is_aimed = below(2) != 0;
+
+	for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
+		const struct cn_durable_log *log = &r->d->log;
+		const uint64_t left = is_aimed ? log->snapshot_len : below(2 * run.state_len);
+
+		cn_simfs_set_capacity(r->fs, CN_MIN(log->disk_len + left + 1, run.room));
+	}
+	/* The writers go on before or after the replicas' next sample of the free space. */
+	cn_bed_run(below(CN_SEC(2)));
+}
+
+static void restart_some(void)
+{
+	for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
+		if (below(4) == 0) {
+			cn_bed_stop(r);
+			cn_bed_start(r);
+		}
+	}
+	cn_bed_run(CN_SEC(1));
+}
+
+static void play_shortage(void)
+{
+	/* A state that grows needs the manual's room, or a replica that is behind has too little.
+	 */
+	const uint64_t begins_at = (run.is_tight ? run.state_len : 0) + below(run.room);
+
+	if (!write_until(begins_at, true, STANDSTILL_MAX)) {
+		cn_check_fail(run.check, "W6", CN_TRACE_NONE, "writes stand still at the start");
+		return;
+	}
+	for (uint64_t n = 1 + below(3); n != 0; n--) {
+		take_room();
+		(void)write_until(applied_len(false) + below(run.room), false, CN_SEC(2));
+		restart_some();
+	}
+	for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
+		cn_simfs_set_capacity(r->fs, run.room);
+	}
+	/* So much log does not fit without a further snapshot. */
+	if (!write_until(applied_len(false) + run.room - run.state_len, true, STANDSTILL_MAX)) {
+		cn_check_fail(run.check, "W8", CN_TRACE_NONE,
+			"the room is back, but writes stand still at %lu bytes", applied_len(true));
+	}
+}
+
+uint64_t cn_finite_disks_run(
+	uint64_t seed, bool has_shortages, bool verbose, struct cn_check *check)
+{
+	uint64_t n_snapshots = 0;
+
+	run.rng = cn_rng_init(seed, 41);
+	run.check = check;
+	run.verbose = verbose;
+	run.has_shortages = has_shortages;
+	begin();
+	if (verbose) {
+		printf("state %lu, room %lu, fault %d\n", run.state_len, run.room,
+			has_shortages ? -1 : (int)run.fault);
+	}
+	(has_shortages ? play_shortage : play_fault)();
 	for (const struct cn_bed_replica *r = bed.replicas; r < END; r++) {
 		n_snapshots += r->d->counters.snapshots_taken;
 	}

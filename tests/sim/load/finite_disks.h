@@ -6,6 +6,7 @@
 #include "tests/sim/seeds.h"
 
 /** Runs one seed, and reports the violations. @return the number of snapshots that were taken */
-uint64_t cn_finite_disks_run(uint64_t seed, bool verbose, struct cn_check *check);
+uint64_t cn_finite_disks_run(
+	uint64_t seed, bool has_shortages, bool verbose, struct cn_check *check);
 
 #endif

@@ -6,7 +6,7 @@
  *
  * W1: a client that polls keeps its session. W2: a dead client's session ends in bounded time. W3:
  * away from faults, a modest client's wait has a bound that no backlog enters. W4: memory stays
- * within its limits. W5: each call completes. Every tenth seed is a run of finite_disks.c instead.
+ * within its limits. W5: each call completes. Every fifth seed is a run of finite_disks.c instead.
  */
 #include "ipc-shm/replication/consensus/parts.h"
 #include "tests/sim/load/finite_disks.h"
@@ -371,8 +371,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 {
 	memset(&run, 0, sizeof run);
 	*ret = (struct cn_check){0};
-	if (seed % 10 == 0) {
-		marks[MARK_SNAPSHOT] += cn_finite_disks_run(seed, verbose, ret);
+	if (seed % 5 == 0) {
+		marks[MARK_SNAPSHOT] += cn_finite_disks_run(seed, seed % 10 != 0, verbose, ret);
 		return;
 	}
 	run.rng = cn_rng_init(seed, 40);

@@ -247,6 +247,107 @@ static void no_room_is_held_for_a_state_that_has_grown(void **state)
 	assert_true(a->d->snapshot.is_stuck);
 }
 
+#define LARGE_LEN ((uint64_t)3 * STATE_LEN)
+/** Three snapshots, and what stands for 200 MiB. */
+#define MANUALS_ROOM (3 * LARGE_LEN + 12 * (uint64_t)bed.segment_len)
+
+/** @return whether so much is acknowledged, with no wait of more than ten seconds */
+static bool takes_writes(uint64_t len)
+{
+	static const uint8_t data[3800];
+
+	for (uint64_t done = 0; done < len; done += sizeof data) {
+		const uint64_t n_done = a->n_done;
+		const cn_ns until = bed.now + CN_SEC(10);
+
+		if (cn_durable_write(a->d, data, sizeof data, NULL) != CS_OK) {
+			return false;
+		}
+		while (a->n_done == n_done) {
+			if (bed.now >= until) {
+				return false;
+			}
+			cn_bed_run(CN_MS(20));
+		}
+	}
+	return true;
+}
+
+/** A is the sole voter, and has a large snapshot on a disk of this size; 0: of any size. */
+static void begin_alone(uint64_t capacity)
+{
+	begin(1);
+	bed.limits.log_min = a->d->host.limits.log_min = 4 * (uint64_t)bed.segment_len;
+	a->chunk_len = 10000;
+	a->n_copies = LARGE_LEN / a->chunk_len;
+	cn_simfs_set_capacity(a->fs, capacity);
+	cn_bed_run(CN_SEC(2));
+	while (a->d->log.snapshot_len < LARGE_LEN) {
+		assert_true(takes_writes(1));
+	}
+}
+
+/** Leaves just too little for a snapshot by this kind of limit, and writes until that stops A. */
+static void run_short(void (*set_limit)(struct cn_simfs *, uint64_t))
+{
+	set_limit(a->fs, a->d->log.disk_len + LARGE_LEN);
+	cn_bed_run(CN_SEC(2));
+	assert_false(takes_writes(LARGE_LEN));
+	assert_reason(a, DISK_FULL);
+}
+
+static void assert_goes_on(void)
+{
+	cn_bed_run(CN_SEC(20));
+	assert_true(takes_writes(2 * LARGE_LEN));
+}
+
+/** The last snapshot had far more room than comes back. */
+static void pass_shortage(void (*set_limit)(struct cn_simfs *, uint64_t))
+{
+	begin_alone(0);
+	while (a->d->log.disk_len < 15 * LARGE_LEN / 8) {
+		assert_true(takes_writes(1));
+	}
+	run_short(set_limit);
+	set_limit(a->fs, MANUALS_ROOM);
+	assert_goes_on();
+}
+
+static void a_shortage_passes_on_a_disk_of_the_manuals_size(void **state)
+{
+	(void)state;
+	pass_shortage(cn_simfs_set_capacity);
+}
+
+static void a_shortage_of_quota_passes(void **state)
+{
+	(void)state;
+	pass_shortage(cn_simfs_set_quota);
+}
+
+static void a_shortage_passes_on_a_small_disk_despite_a_restart(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	run_short(cn_simfs_set_capacity);
+	cn_bed_stop(a);
+	start(a);
+	cn_bed_run(CN_SEC(2));
+	assert_false(takes_writes(LARGE_LEN));
+	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
+	assert_goes_on();
+}
+
+static void a_state_that_has_shrunk_ends_a_shortage(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	a->n_copies /= 4;
+	cn_simfs_set_capacity(a->fs, a->d->log.disk_len + LARGE_LEN);
+	assert_goes_on();
+}
+
 /** The snapshot fits, but leaves the log nothing while C's is sent. */
 static void a_log_that_stands_still_says_so(void **state)
 {
@@ -345,6 +446,10 @@ int main(int argc, char **argv)
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(no_room_is_held_for_a_snapshot_that_cannot_fit),
 		TEST(no_room_is_held_for_a_state_that_has_grown),
+		DIRECT(a_shortage_passes_on_a_disk_of_the_manuals_size),
+		DIRECT(a_shortage_of_quota_passes),
+		DIRECT(a_shortage_passes_on_a_small_disk_despite_a_restart),
+		DIRECT(a_state_that_has_shrunk_ends_a_shortage),
 		TEST(a_log_that_stands_still_says_so),
 		TEST(a_small_disk_gives_a_backup),
 		TEST(spare_segments_give_way_to_a_snapshot),

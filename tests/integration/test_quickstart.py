@@ -167,7 +167,7 @@ def usage(argv, tree, env):
     """What is wrong with --help and with an unknown option, in a tree that is not built."""
     bad = []
     for option, status in (("--help", 0), ("--nonsense", 2), ("--dpdk --rdma", 2),
-                           ("--rdma --keep", 2)):
+                           ("--rdma --keep", 2), ("--port five", 2), ("--port=65536", 2)):
         done = subprocess.run(argv + option.split(), cwd=tree, env=env, stdin=subprocess.DEVNULL,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=RUN_SECONDS, check=False)

@@ -45,6 +45,7 @@ _coronet() {
 	fi
 	case $option in
 	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
+	--patience) _coronet_words auto short corosync; return ;;
 	--profile) _coronet_words default latency; return ;;
 	--ca | --cert | --config | --key | --private-key) _coronet_paths -f; return ;;
 	-w) _coronet_paths -f; return ;;
@@ -61,8 +62,8 @@ _coronet() {
 	dpdk) options='-c -s -w --count --duration --json --port --snaplen'
 		verbs='capture ports stats' ;;
 	groups) options='--json' ;;
-	init) options='--config --device --force --key --mtu --name --no-encryption --poll-core
-		--profile --transport' ;;
+	init) options='--config --device --force --key --mtu --name --no-encryption --patience
+		--poll-core --profile --transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--after --assume-synced --ca --cert --cleartext --follow --from --group

@@ -29,6 +29,7 @@ config_src = files(
   'parse/eal_options.c',
   'parse/eal_parse.c',
   'rt_budget.c',
+  'sbd.c',
   'schema/schema.c',
   'schema/schema_doc.c',
   'schema/schema_rows.c')

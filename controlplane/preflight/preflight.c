@@ -8,6 +8,7 @@
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/config/apply/conf_crypto.h"
+#include "controlplane/config/sbd.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
 #include "controlplane/log/log.h"
 
@@ -288,8 +289,17 @@ int cn_preflight_without_log(const struct cn_conf_job *j)
 	return rc != 0 ? rc : cn_preflight_quorum(j);
 }
 
+/** Only the daemon knows the name that it runs under, on which the default patience depends. */
+static void check_sbd(const struct cn_conf_job *j)
+{
+	if (j->e->is_daemon && cn_sbd_is_patience_short(j->c) && cn_sbd_is_watchdog_only("")) {
+		cn_conf_job_warn(j, "totem.patience", CN_SBD_HAZARD);
+	}
+}
+
 int cn_preflight_check(const struct cn_conf_job *j)
 {
+	check_sbd(j);
 	check_log_files(j);
 	return cn_preflight_without_log(j);
 }

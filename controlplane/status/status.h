@@ -211,6 +211,9 @@ struct cn_status {
 	uint32_t hot_ring; /**< every member polls */
 
 	struct cn_status_ids unwatched; /**< members whose watcher's probes do not arrive */
+
+	uint32_t is_patience_short;
+	uint32_t is_sbd_watchdog_only; /**< not the daemon's, since sbd may be enabled after it */
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

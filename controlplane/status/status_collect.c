@@ -5,6 +5,7 @@
  */
 #include "controlplane/status/status_collect.h"
 
+#include "controlplane/config/sbd.h"
 #include "controlplane/status/votes_collect.h"
 #include "controlplane/storage/file_health.h"
 #include "rings/base/ids.h"
@@ -313,6 +314,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	if (src->conf->hazard != NULL) {
 		ret->hazard = cn_status_add_str(ret, src->conf->hazard);
 	}
+	ret->is_patience_short = cn_sbd_is_patience_short(src->conf);
 	collect_file(src, ret);
 	collect_ring(src, ret);
 	collect_bypass(src, ret);

@@ -23,8 +23,9 @@ def beside_corosync(results: Results) -> str:
               "ratio"], *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS))]
     theirs, ours = charts.KILL.amounts(results)
     return (f"{tables.markdown(table)}\n\nAfter `kill -9` of a daemon, delivery pauses for {ours} "
-            f"(Corosync: {theirs}). Coronet needs `patience: short` for that, which `coronet init` "
-            "writes; a migrated cluster keeps Corosync's timeouts.")
+            f"(Corosync: {theirs}). Coronet needs `patience: short` for that, which `coronet init "
+            "--patience short` writes; in Corosync's place it keeps Corosync's timeouts by "
+            "default.")
 
 
 def beside_aeron(results: Results) -> str:

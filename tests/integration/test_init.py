@@ -20,6 +20,7 @@ REFUSED = [
     (["--colour", "a=10.0.0.1"], 1, "unrecognized option '--colour'"),
     (["--transport", "sctp", "a=10.0.0.1"], 1, 'transport "sctp": choose knet'),
     (["--profile", "fast", "a=10.0.0.1"], 1, 'profile "fast": choose default or latency'),
+    (["--patience", "long", "a=10.0.0.1"], 1, 'patience "long": choose auto, short or corosync'),
     (["--poll-core", "1", "a=10.0.0.1"], 1, "only for --profile latency"),
     (["--profile", "latency", "--poll-core", "1\n}", "a=10.0.0.1"], 1, "a CPU's number"),
     (["--profile", "latency", "--poll-core", "4096", "a=10.0.0.1"], 1, "0 to 4095"),
@@ -90,6 +91,17 @@ def latency(args):
     expect("idle: spin\n\tpoll_core: 0\n" in text and "crypto" not in text, text)
 
 
+def patience(args):
+    """The short one is written only on request, and with a warning."""
+    for options, written in (("", []), ("--patience short", ["short"]),
+                             ("--patience auto", ["auto"]), ("--profile latency", ["short"]),
+                             ("--profile latency --patience corosync", ["corosync"])):
+        text, out = Folder(args).written(*options.split(), *ONE_LINK)
+        expect(re.findall(r"patience: (\w+)", text) == written, f"{options}:\n{text}")
+        for said in text, out:
+            expect(("watchdog-only sbd" in said) == (written == ["short"]), f"{options}:\n{said}")
+
+
 def frames(args):
     """The doctor's advice for a network with jumbo frames is what --mtu writes."""
     def advice(*argv):
@@ -140,5 +152,6 @@ def refusals(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [("knet", knet), ("udpu and udp", udp),
-                                           ("latency", latency), ("frames", frames),
+                                           ("latency", latency), ("patience", patience),
+                                           ("frames", frames),
                                            ("overwriting", overwriting), ("refusals", refusals)])

@@ -14,6 +14,7 @@
 #include "apps/coronet/diagnose/diagnose_votes.h"
 #include "apps/coronet/diagnose/diagnose_watchers.h"
 #include "apps/coronet/status/gcm_output.h"
+#include "controlplane/config/sbd.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
 
@@ -40,6 +41,9 @@ static void check_hazard(const struct cn_status *s, struct cn_findings *f)
 	if (*cn_status_str(s, s->hazard) != '\0') {
 		cn_findings_add(
 			f, "config", "In the configuration, %s.", cn_status_str(s, s->hazard));
+	}
+	if (s->is_patience_short && s->is_sbd_watchdog_only) {
+		cn_findings_add(f, "config", "On this node, " CN_SBD_HAZARD ".");
 	}
 }
 

@@ -5,27 +5,7 @@
 #include "apps/coronet/doctor/doctor_patience.h"
 
 #include "apps/coronet/doctor/doctor_host.h"
-#include "controlplane/config/conf.h"
-
-#include <string.h>
-
-#define UNITS "/etc/systemd/system"
-
-static bool names_disk(const struct cn_doctor *x, const char *file)
-{
-	char value[CN_DOCTOR_LINE];
-
-	return cn_doctor_read_field(x, file, "SBD_DEVICE=", value) &&
-	       value[strspn(value, "\"' \t")] == '/';
-}
-
-/** With a disk, a fence is a message that sbd obeys. Without one, the others only wait. */
-static bool has_watchdog_only_sbd(const struct cn_doctor *x)
-{
-	return (cn_doctor_exists(x, UNITS "/corosync.service.requires/sbd.service") ||
-		       cn_doctor_exists(x, UNITS "/pacemaker.service.requires/sbd.service")) &&
-	       !names_disk(x, "/etc/default/sbd") && !names_disk(x, "/etc/sysconfig/sbd");
-}
+#include "controlplane/config/sbd.h"
 
 uint32_t cn_doctor_patience(const struct cn_conf *c, const char *root, FILE *out)
 {
@@ -42,11 +22,8 @@ uint32_t cn_doctor_patience(const struct cn_conf *c, const char *root, FILE *out
 			"keeps its quorum as long",
 			d->patience == CN_CONF_PATIENCE_AUTO ? "under the name corosync " : "",
 			d->patience_ms);
-	} else if (has_watchdog_only_sbd(&x)) {
-		cn_doctor_say(&x, false,
-			"patience: it is short, and sbd has no disk. If a crashed daemon restarts "
-			"before sbd reboots its host, resources run on two nodes at once. Write "
-			"`patience: corosync` into the section totem on all nodes");
+	} else if (cn_sbd_is_watchdog_only(root)) {
+		cn_doctor_say(&x, false, "patience: " CN_SBD_HAZARD);
 	}
 	return x.n_fix;
 }

@@ -77,7 +77,7 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 		{"config", required_argument, NULL, 'c'}, {"key", required_argument, NULL, 'k'},
 		{"force", no_argument, NULL, 'f'}, {"profile", required_argument, NULL, 'p'},
 		{"poll-core", required_argument, NULL, 'P'}, {"mtu", required_argument, NULL, 'm'},
-		{0}};
+		{"patience", required_argument, NULL, 'a'}, {0}};
 	struct cn_init_conf *c = &in->conf;
 	const char *transport = "knet";
 	const char *profile = "default";
@@ -102,6 +102,9 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 			break;
 		case 'p':
 			profile = optarg;
+			break;
+		case 'a':
+			c->patience = optarg;
 			break;
 		case 'P':
 			c->poll_core = optarg;
@@ -287,7 +290,10 @@ static void print_summary(const struct cn_init_conf *c)
 		     "snapshots,\n"
 		     "remove `crypto_gcm`.");
 	}
-	if (c->profile == CN_INIT_LATENCY) {
+	if (cn_init_conf_is_impatient(c)) {
+		puts("The patience is short. Do not use that with watchdog-only sbd, dlm or GFS2.");
+	}
+	if (c->profile == CN_INIT_LATENCY && cn_init_conf_is_impatient(c)) {
 		puts("A host that is silent or stalls for 100 ms is left out of the ring; `coronet "
 		     "doctor`\nlooks for what could stall it.");
 	}

@@ -69,6 +69,13 @@ bool cn_init_conf_set_profile(struct cn_init_conf *c, const char *name)
 	       cn_init_conf_refuse("--profile \"%s\": choose default or latency", name);
 }
 
+bool cn_init_conf_is_impatient(const struct cn_init_conf *c)
+{
+	bool is_auto = c->patience == NULL || strcmp(c->patience, "auto") == 0;
+
+	return is_auto ? c->profile == CN_INIT_LATENCY : strcmp(c->patience, "short") == 0;
+}
+
 bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
 {
 	return strcmp(c->transport->name, transport) == 0;
@@ -256,6 +263,14 @@ static bool check_poll_core(const struct cn_init_conf *c)
 	       cn_init_conf_refuse("--poll-core is only for --profile latency");
 }
 
+static bool check_patience(const struct cn_init_conf *c)
+{
+	return c->patience == NULL || strcmp(c->patience, "auto") == 0 ||
+	       strcmp(c->patience, "short") == 0 || strcmp(c->patience, "corosync") == 0 ||
+	       cn_init_conf_refuse(
+		       "--patience \"%s\": choose auto, short or corosync", c->patience);
+}
+
 bool cn_init_conf_check(const struct cn_init_conf *c)
 {
 	size_t len = strlen(c->key_file);
@@ -267,7 +282,20 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 			c->key_file);
 	}
 	return check_word("cluster name", c->cluster_name, NAME_CHARS) && check_links(c) &&
-	       check_devices(c) && check_mtu(c) && check_poll_core(c);
+	       check_devices(c) && check_mtu(c) && check_poll_core(c) && check_patience(c);
+}
+
+/** Without the key, a daemon that replaces Corosync has the patience that sbd and dlm need. */
+static void print_patience(const struct cn_init_conf *c, FILE *out)
+{
+	if (cn_init_conf_is_impatient(c)) {
+		fputs("\t# A silent host is dropped after `token`. With watchdog-only sbd, write\n"
+		      "\t# corosync, or a resource can run twice. dlm and GFS2 need it too.\n"
+		      "\tpatience: short\n",
+			out);
+	} else if (c->patience != NULL) {
+		fprintf(out, "\tpatience: %s\n", c->patience);
+	}
 }
 
 static void print_latency(const struct cn_init_conf *c, FILE *out)
@@ -317,9 +345,7 @@ static void print_totem(const struct cn_init_conf *c, FILE *out)
 		fprintf(out, "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n\tkeyfile: %s\n",
 			c->key_file);
 	}
-	fputs("\t# A silent host is dropped after `token`. For dlm and GFS2, write corosync.\n"
-	      "\tpatience: short\n",
-		out);
+	print_patience(c, out);
 	if (c->profile == CN_INIT_LATENCY) {
 		print_latency(c, out);
 	}

@@ -37,6 +37,7 @@ struct cn_init_conf {
 	const char *cluster_name;
 	const struct cn_init_transport *transport;
 	enum cn_init_profile profile;
+	const char *patience;  /**< NULL: that of the profile */
 	const char *poll_core; /**< a CPU's number; NULL: the poll thread is not pinned */
 	const char *mtu;       /**< of the network [bytes]; NULL: frames are made for 1500 */
 	bool wants_encryption;
@@ -55,6 +56,9 @@ bool cn_init_conf_set_transport(struct cn_init_conf *c, const char *name);
 
 /** Chooses the profile by name. @return false: there is none such, as reported @role any */
 bool cn_init_conf_set_profile(struct cn_init_conf *c, const char *name);
+
+/** @return true if the file asks for the short patience @role any */
+bool cn_init_conf_is_impatient(const struct cn_init_conf *c);
 
 /**
  * Adds a node.

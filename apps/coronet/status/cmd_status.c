@@ -9,6 +9,7 @@
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/status/status_json.h"
 #include "apps/coronet/status/status_text.h"
+#include "controlplane/config/sbd.h"
 #include "rings/base/clock.h"
 
 static struct cn_status status; /* too large for the stack */
@@ -78,6 +79,7 @@ int cn_cmd_diagnose(int argc, char **argv)
 		return fail(argv[0], errbuf);
 	}
 	cn_diagnose_file_compare(&status);
+	status.is_sbd_watchdog_only = cn_sbd_is_watchdog_only("");
 	n = o.json ? cn_diagnose_print_json(&status, stdout)
 		   : cn_diagnose_print(&status, o.detail, stdout);
 	return n == 0 ? CN_CMD_OK : CN_CMD_FOUND;

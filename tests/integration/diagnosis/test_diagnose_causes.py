@@ -105,6 +105,28 @@ def hazards(args):
         finds(run, 1, "config", ringnumber)
 
 
+def sbd(args):
+    """sbd is enabled beside a running daemon. The short patience is named while sbd has no disk."""
+    hazard = "patience is short, and sbd has no disk"
+    with vsrun.Run(args.build, 2, {"patience": "short"},
+                   own=("/etc/systemd", "/etc/default")) as run:
+        cluster, units = run.cluster, "/etc/systemd/system/pacemaker.service.requires"
+        run.up(1)
+        finds(run, 1, "config")
+        cluster.run(1, ["install", "-D", "/dev/null", f"{units}/sbd.service"])
+        finds(run, 1, "config", hazard)
+        expect(hazard not in cluster.log_text(1), "the log has warned without sbd")
+        cluster.stop(1)
+        run.up(1)
+        cluster.wait_log(1, hazard)
+        cluster.run(1, ["sh", "-c", "echo SBD_DEVICE=/dev/sdb >/etc/default/sbd"])
+        finds(run, 1, "config")
+        cluster.run(1, ["rm", "/etc/default/sbd"])
+        cluster.set_conf(1, cluster.conf(cluster.nodes[1]).replace(": short", ": corosync"))
+        reload(run)
+        finds(run, 1, "config")
+
+
 def other_transport(args):
     """Nodes that get each other's packets and cannot read them blame no firewall."""
     with vsrun.Run(args.build, 3, transport=Knet()) as run:
@@ -168,4 +190,4 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [("keys", keys), ("other transport", other_transport), ("second link", second_link),
                  ("next key", next_key), ("narrow port", narrow_port), ("hazards", hazards),
-                 *over_each_transport(interface, votes)])
+                 ("sbd", sbd), *over_each_transport(interface, votes)])

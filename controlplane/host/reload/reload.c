@@ -95,8 +95,9 @@ static const char *reason(const struct cn_conf_diags *d, int rc)
  * Refuses a file that removes members which could have quorum by themselves. They would go on with
  * the old votes, and this node with the new ones, so both sides would have quorum for good.
  *
- * The old votes hold until the removed members have left. So it also refuses a file whose other
- * members would lose quorum at that moment.
+ * Votequorum cannot tell a stopped node from one that is cut off. If the removed members have a
+ * quorum together with the absent nodes, the new votes would never take effect, and the members
+ * that stay would lose quorum. So that file is refused too.
  */
 static int refuse_split(struct cn_reload *c, struct cn_conf_reload *r, struct cn_conf_diags *d)
 {
@@ -106,15 +107,15 @@ static int refuse_split(struct cn_reload *c, struct cn_conf_reload *r, struct cn
 	uint32_t first = 0;
 	uint32_t n = 0;
 	uint64_t removed = 0;
+	uint64_t absent = 0;
 	uint64_t staying = cn_map_u32(c->conf.keys, CN_KEY_DEVICE_VOTES, 0);
 
 	for (size_t i = 0; least != 0 && i < old->n_nodes; i++) {
 		uint32_t id = old->nodes[i].nodeid;
 
 		if (!c->conf.ops->is_member(c->conf.env, id)) {
-			continue;
-		}
-		if (cn_conf_find_node(&r->conf, id) == NULL) {
+			absent += old->nodes[i].quorum_votes;
+		} else if (cn_conf_find_node(&r->conf, id) == NULL) {
 			first = n++ == 0 ? id : first;
 			removed += old->nodes[i].quorum_votes;
 		} else {
@@ -126,7 +127,7 @@ static int refuse_split(struct cn_reload *c, struct cn_conf_reload *r, struct cn
 			"the running nodes that this file removes could have a quorum of their "
 			"own: stop node %u%s first",
 			first, n > 1 ? " and the other removed nodes" : "");
-	} else if (n != 0 && staying < needed) {
+	} else if (n != 0 && staying < needed && removed + absent >= least) {
 		cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0,
 			"the nodes that stay would lack quorum while the removed ones leave: stop "
 			"those, or remove node %u by a reload of its own after the stopped nodes",

@@ -52,6 +52,11 @@ class Ring(netns.Cluster):
         vsrun.wait_for(lambda: seen() == [[str(votes)]] * len(ids), 20,
                        lambda: f"expected votes are {seen()}, not {votes}")
 
+    def wait_quorum(self, node, quorate):
+        """Waits until the node reports quorum, or does not."""
+        vsrun.wait_for(lambda: (self.tool(node, "corosync-quorumtool", "-s").returncode == 0)
+                       == quorate, 20, f"quorate is not {quorate} on node {node}")
+
     def wait_diagnosis(self, node, stale):
         """Waits until diagnose names the node's file, or does not; returns what it says."""
         def said():
@@ -86,8 +91,7 @@ def removed(args, transport, own_file, caller=1):
         c.kill(4)
         c.stop(3)
         c.wait_ring([1, 2])
-        vsrun.wait_for(lambda: c.tool(1, "corosync-quorumtool", "-s").returncode == 0, 20,
-                       "two of three nodes have no quorum")
+        c.wait_quorum(1, True)
     return "two of three have quorum"
 
 
@@ -109,11 +113,29 @@ def would_split(args, n, kept, edited, caller=1):
     return "refused until they are stopped"
 
 
+def needed_node_removed(args, n, kept, transport):
+    """The last node runs, and the quorum needs its vote. One reload removes it and the stopped
+    nodes, and then it is told to end."""
+    with formed(args, n, transport, {"token": 1000}) as c:
+        stay = list(c.nodes)[:kept]
+        for stopped in range(kept + 1, n):
+            c.stop(stopped)
+        c.wait_ring([*stay, n])
+        c.write(c.nodes, listed=stay)
+        expect(c.reload(1), f"refused:\n{c.log_text(1)}")
+        c.tool(1, "corosync-cfgtool", "-k", str(n))
+        c.wait_ring(stay)
+        c.wait_expected(kept, *stay)
+        c.wait_quorum(1, True)
+        c.wait_quorum(n, False)
+    return "only the nodes that stay have quorum"
+
+
 def would_lose_quorum(args):
-    """One of four nodes is stopped, and the file removes it and a running one. The other two would
-    lack quorum by the old votes as soon as that node has left."""
-    with formed(args, 4, "knet", {"token": 1000}) as c:
-        c.stop(3)
+    """Two of five nodes are stopped, and the file removes them and a running one. Those three
+    have a quorum by the old votes, so the new ones would never take effect."""
+    with formed(args, 5, "knet", {"token": 1000}) as c:
+        c.stop(3, 5)
         c.wait_ring([1, 2, 4])
         c.write((1, 2, 4), listed=(1, 2))
         expect(not c.reload(1), "reloaded although the nodes that stay would lose quorum")
@@ -209,6 +231,8 @@ def main():
         ("would split, five to two", lambda a: would_split(a, 5, 2, (1, 2, 3, 4, 5))),
         ("would split, by one file", lambda a: would_split(a, 3, 1, (1,), caller=2)),
         ("would split, beside Corosync", would_split_unchecked),
+        ("a needed node, of two", lambda a: needed_node_removed(a, 2, 1, "udpu")),
+        ("a needed node, of four", lambda a: needed_node_removed(a, 4, 2, "knet")),
         ("would lose quorum", would_lose_quorum),
         ("switched off, one of three", lambda a: switched_off(a, 3)),
         ("switched off, one of two", lambda a: switched_off(a, 2)),

@@ -35,7 +35,7 @@ subdir('serve')
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
   'capture/capture_file.c', 'capture/cmd_capture.c',
-  'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c', 'replica/retire.c',
+  'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c', 'groups/ring_probe.c', 'replica/retire.c',
   'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
   'status/cmd_status.c', 'status/cmd_transport.c',
   'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages, coronet_top_members,

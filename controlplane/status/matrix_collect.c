@@ -8,6 +8,7 @@
 #include "controlplane/config/conf_digest.h"
 #include "controlplane/status/matrix_quality.h"
 #include "controlplane/status/matrix_query.h"
+#include "rings/base/ids.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,9 @@
 /** Bytes of the IP and UDP headers. */
 #define HEADERS_IPV4 28u
 #define HEADERS_IPV6 48u
+
+/** A member is reported as silent after five of the longest heartbeat intervals. */
+#define SILENT_AFTER CN_MS(1500)
 
 #define GROUP(name) (1u << CN_CONF_GROUP_##name)
 /** Nodes that differ in these may not even send to each other. */
@@ -208,6 +212,28 @@ static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *
 	}
 }
 
+/** A member keeps its vote until the patience ends, but no advice may rely on a silent one. */
+static void collect_silence(
+	const struct cn_snapshot *snap, uint32_t idx, uint32_t witness, struct cn_status *s)
+{
+	const struct cn_snapshot_node *node = &snap->node[idx];
+	bool is_silent = node->state == CN_NODE_HEARD ? node->unheard_ns >= SILENT_AFTER
+						      : witness == snap->n;
+
+	/* A snapshot from before the ring describes the absence of a node that has just joined. */
+	if (idx == snap->me || snap->at < s->change.at_ns ||
+		!cn_ids_has(s->members.id, s->members.n, node->id)) {
+		return;
+	}
+	if (node->state == CN_NODE_CLASSIC || node->state == CN_NODE_UNKNOWN) {
+		s->watches_all = false;
+	} else if (node->has_crashed) {
+		s->silent.id[s->silent.n++] = s->crashed.id[s->crashed.n++] = node->id;
+	} else if (is_silent && node->end != CN_END_STOPPED) {
+		s->silent.id[s->silent.n++] = node->id;
+	}
+}
+
 static uint8_t flags_of(const struct cn_path *p)
 {
 	static const uint8_t pairs[][2] = {
@@ -300,10 +326,12 @@ void cn_matrix_collect(struct cn_matrix_history *h, const struct cn_snapshot *sn
 	follow_nodes(h, snap);
 	collect_words(conf, s);
 	s->n_peers = snap->n;
+	s->watches_all = true;
 	for (uint32_t i = 0; i < snap->n; i++) {
 		uint32_t witness = find_witness(snap, i);
 
 		collect_peer(h, snap, i, witness, &s->peer[i]);
+		collect_silence(snap, i, witness, s);
 		collect_paths(h, snap, i, witness, headers, s);
 	}
 	cn_matrix_quality_collect(h->poor_at, snap, s);

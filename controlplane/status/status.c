@@ -82,6 +82,8 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(device, CN_DEVICE_N - 1),
 		AT_MOST(lacking_device.n, CN_NODES_MAX),
 		AT_MOST(unwatched.n, CN_NODES_MAX),
+		AT_MOST(silent.n, CN_NODES_MAX),
+		AT_MOST(crashed.n, CN_NODES_MAX),
 		AT_MOST(absent.n, CN_STATUS_ABSENT_CAP),
 		AT_MOST(sections.len, CN_STATUS_SECTIONS_CAP),
 	};

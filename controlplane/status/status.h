@@ -214,6 +214,12 @@ struct cn_status {
 
 	uint32_t is_patience_short;
 	uint32_t is_sbd_watchdog_only; /**< not the daemon's, since sbd may be enabled after it */
+
+	struct cn_status_ids
+		silent; /**< members that are not heard, and have not been dropped yet */
+	struct cn_status_ids crashed; /**< those of them whose daemon is known to have crashed */
+	uint32_t silent_votes;        /**< their part of `votes` */
+	uint32_t watches_all;         /**< all members send heartbeats, so `silent` is complete */
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

@@ -318,11 +318,11 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_file(src, ret);
 	collect_ring(src, ret);
 	collect_bypass(src, ret);
-	collect_quorum(src, ret);
 	collect_window(src, ret);
 	collect_clients(src, ret);
 	collect_slow_readers(src, ret);
 	cn_matrix_collect(src->history, src->snapshot, src->conf, ret);
+	collect_quorum(src, ret);
 	collect_one_way(src, ret);
 	cn_recent_collect(src->recent, ret);
 	collect_write_errors(src, ret);

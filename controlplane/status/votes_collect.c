@@ -5,6 +5,7 @@
 #include "controlplane/status/votes_collect.h"
 
 #include "controlplane/engines/quorum_device.h"
+#include "rings/base/ids.h"
 
 #include <stdlib.h>
 
@@ -39,11 +40,19 @@ static uint32_t largest_loss(const struct cn_conf *conf, const struct cn_status 
 
 void cn_votes_collect(struct cn_map *keys, const struct cn_conf *conf, struct cn_status *s)
 {
+	uint32_t heard;
+
 	s->votes = cn_map_u32(keys, "runtime.coronet.votes.total", 0);
 	s->expected_votes = cn_map_u32(keys, "runtime.coronet.votes.expected", 0);
 	s->quorum_votes = cn_map_u32(keys, "runtime.coronet.votes.quorum", 0);
 	s->device = CN_MIN(cn_map_u32(keys, CN_KEY_DEVICE_STATE, 0), CN_DEVICE_N - 1u);
 	read_ids(cn_map_str(keys, CN_KEY_LACKING_DEVICE), &s->lacking_device);
-	s->quorum_at_risk = s->quorum == CN_STATUS_QUORUM_YES && s->votes < s->expected_votes &&
-			    s->votes < s->quorum_votes + largest_loss(conf, s);
+	for (const struct cn_conf_node *n = conf->nodes; n < conf->nodes + conf->n_nodes; n++) {
+		s->silent_votes +=
+			cn_ids_has(s->silent.id, s->silent.n, n->nodeid) ? n->quorum_votes : 0;
+	}
+	s->silent_votes = CN_MIN(s->silent_votes, s->votes);
+	heard = s->votes - s->silent_votes;
+	s->quorum_at_risk = s->quorum == CN_STATUS_QUORUM_YES && heard < s->expected_votes &&
+			    heard < s->quorum_votes + largest_loss(conf, s);
 }

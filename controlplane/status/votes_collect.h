@@ -10,7 +10,7 @@
 #include "controlplane/engines/map.h"
 #include "controlplane/status/status.h"
 
-/** Fills the votes and the device. @param s its members and quorum are set @role control */
+/** Fills the votes and the device. @param s has its members, `silent` and quorum @role control */
 void cn_votes_collect(struct cn_map *keys, const struct cn_conf *conf, struct cn_status *s);
 
 #endif

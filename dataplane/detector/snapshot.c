@@ -41,6 +41,9 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 								    d->conf.short_patience_ns) /
 								    2),
 		.rival = cn_rival_is_second_quorum(d, idx),
+		.has_crashed =
+			node->has_crashed || node->restarted_at != 0 || node->end == CN_END_DIED,
+		.unheard_ns = heard_at != 0 && heard_at < now ? now - heard_at : 0,
 		.n_watch_probes = node->n_watch_probes,
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};

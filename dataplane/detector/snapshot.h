@@ -34,7 +34,9 @@ struct cn_snapshot_node {
 	enum cn_node_end end;
 	bool fresh;              /**< it was heard so lately that it is not about to fall silent */
 	bool rival;              /**< it has been claiming quorum for another ring than ours */
+	bool has_crashed;        /**< as far as is known; a patient ring may still wait for it */
 	uint16_t n_watch_probes; /**< that have come from its watcher; wraps */
+	cn_ns unheard_ns;        /**< CN_NODE_HEARD: the age of its last packet */
 	cn_ns lost_at;           /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */
 	cn_ns held_until;        /**< our ring does not accept it before */
 	cn_ns rtt_ns; /**< from this node, without the cap of a path's; 0: not measured */

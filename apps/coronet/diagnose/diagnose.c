@@ -17,6 +17,7 @@
 #include "controlplane/config/sbd.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
+#include "rings/base/ids.h"
 
 #include <inttypes.h>
 
@@ -127,6 +128,29 @@ static void check_missing(const struct cn_status *s, struct cn_findings *f)
 	}
 	for (uint32_t state = 0; state < CN_STATUS_PEER_N; state++) {
 		cn_findings_fold(f, &series[state], "missing", predicates[state]);
+	}
+}
+
+static void check_silent(const struct cn_status *s, struct cn_findings *f)
+{
+	struct cn_status_ids unexplained = {0};
+
+	for (uint32_t i = 0; i < s->silent.n; i++) {
+		if (!cn_ids_has(s->crashed.id, s->crashed.n, s->silent.id[i])) {
+			unexplained.id[unexplained.n++] = s->silent.id[i];
+		}
+	}
+	if (s->crashed.n != 0) {
+		cn_findings_add(f, "silent",
+			"The daemon crashed or was killed on %s. Messages wait until it is back or "
+			"the patience ends: read its log, and start it.",
+			cn_status_text_nodes(&s->crashed).text);
+	}
+	if (unexplained.n != 0 && s->interface_up) {
+		cn_findings_add(f, "silent",
+			"No heartbeat comes from %s: the host is down, frozen or unreachable. "
+			"Messages wait until it is back or the patience ends.",
+			cn_status_text_nodes(&unexplained).text);
 	}
 }
 
@@ -278,6 +302,7 @@ static void check_write_errors(const struct cn_status *s, struct cn_findings *f)
 /** In the order of their findings. */
 static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) = {
 	check_state,
+	check_silent,
 	cn_diagnose_votes,
 	cn_diagnose_links,
 	check_keys,

@@ -5,6 +5,7 @@
 #include "apps/coronet/diagnose/diagnose_links.h"
 
 #include "controlplane/status/matrix_query.h"
+#include "rings/base/ids.h"
 
 uint32_t cn_diagnose_links_only(const struct cn_status *s)
 {
@@ -40,9 +41,10 @@ static void check_down(const struct cn_status *s, uint32_t link, struct cn_findi
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
 
-		/* A node that stalls answers no pings on any link. */
+		/* A node that stalls or is down answers no pings on any link. */
 		if (n->is_member && l != NULL && !l->connected &&
-			cn_status_stalled_percent(s, n->id) == 0) {
+			cn_status_stalled_percent(s, n->id) == 0 &&
+			!cn_ids_has(s->silent.id, s->silent.n, n->id)) {
 			unreached.id[unreached.n++] = n->id;
 			port = l->port;
 		}

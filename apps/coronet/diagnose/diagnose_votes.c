@@ -62,6 +62,6 @@ void cn_diagnose_votes(const struct cn_status *s, struct cn_findings *f)
 		cn_findings_add(f, "redundancy",
 			"The next failure can cost quorum: %u of %u votes are present, and %u are "
 			"needed. Stop no node until the missing votes are back.",
-			s->votes, s->expected_votes, s->quorum_votes);
+			s->votes - s->silent_votes, s->expected_votes, s->quorum_votes);
 	}
 }

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/groups/ring_probe.h"
 #include "apps/coronet/groups/stop_check.h"
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/status/status_text.h"
@@ -133,7 +134,7 @@ static bool watch(uint64_t *ret_since, FILE *out)
 	return false;
 }
 
-/** Adds up the votes of the nodes in question that are members. */
+/** Adds up the votes that the cluster would lose. */
 static bool count_votes(struct cn_stop_question *q, FILE *out)
 {
 	votequorum_handle_t handle;
@@ -145,11 +146,11 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 	}
 	err = votequorum_initialize(&handle, NULL);
 	if (err == CS_OK) {
-		for (uint32_t i = 0; i < q->nodes.n && err == CS_OK; i++) {
+		for (uint32_t i = 0; i < status.members.n && err == CS_OK; i++) {
 			struct votequorum_info info = {0};
 
-			if (cn_ids_has(status.members.id, status.members.n, q->nodes.id[i])) {
-				err = votequorum_getinfo(handle, q->nodes.id[i], &info);
+			if (cn_stop_check_loses(&status, q, status.members.id[i])) {
+				err = votequorum_getinfo(handle, status.members.id[i], &info);
 				q->votes += info.node_votes;
 				q->device_votes = info.qdevice_votes;
 			}
@@ -160,6 +161,26 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 		(void)fprintf(out, "The nodes' votes cannot be read: %s.\n", cs_strerror(err));
 	}
 	return err == CS_OK;
+}
+
+/** A member without heartbeats may have failed, although the status still counts it. */
+static enum cn_stop_answer check_ring(FILE *out)
+{
+	const uint64_t changed_at = status.change.at_ns;
+	const cs_error_t err = cn_ring_probe(WATCH);
+
+	if (err != CS_OK && err != CS_ERR_TIMEOUT) {
+		(void)fprintf(out, "The ring cannot be tested: %s.\n", cs_strerror(err));
+		return CN_STOP_UNKNOWN;
+	}
+	if (!read_status(out)) {
+		return CN_STOP_UNKNOWN;
+	}
+	if (err == CS_ERR_TIMEOUT || status.change.at_ns != changed_at) {
+		(void)fputs("The ring is stalled or changing, so a member may have failed.\n", out);
+		return CN_STOP_NO;
+	}
+	return CN_STOP_YES;
 }
 
 /** One attempt, with the objections in `out`. @return false, after a message: a name is wrong */
@@ -176,6 +197,9 @@ static bool attempt(
 	}
 	if (watch(&q->since_ns, out) && count_votes(q, out)) {
 		*ret = cn_stop_check(&status, q, out);
+	}
+	if (*ret == CN_STOP_YES && !status.watches_all) {
+		*ret = check_ring(out);
 	}
 	return true;
 }

@@ -7,6 +7,11 @@
 #include "controlplane/engines/quorum_device.h"
 #include "rings/base/ids.h"
 
+bool cn_stop_check_loses(const struct cn_status *s, const struct cn_stop_question *q, uint32_t id)
+{
+	return cn_ids_has(q->nodes.id, q->nodes.n, id) || cn_ids_has(s->silent.id, s->silent.n, id);
+}
+
 /** Each node counts the device's votes only if its own corosync-qdevice casts them. */
 static bool stays_without_device(const struct cn_status *s, const struct cn_stop_question *q)
 {
@@ -27,7 +32,7 @@ static enum cn_stop_answer check_quorum(
 	uint32_t n_staying = 0;
 
 	for (uint32_t i = 0; i < s->members.n; i++) {
-		n_staying += !cn_ids_has(q->nodes.id, q->nodes.n, s->members.id[i]);
+		n_staying += !cn_stop_check_loses(s, q, s->members.id[i]);
 	}
 	if (s->quorum == CN_STATUS_QUORUM_NO) {
 		(void)fputs("This node has no quorum, and cannot see the whole cluster.\n", out);
@@ -159,6 +164,12 @@ enum cn_stop_answer cn_stop_check(
 {
 	enum cn_stop_answer answer = check_quorum(s, q, out);
 
+	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n; id++) {
+		(void)fprintf(out, "Node %u is not counted: %s.\n", *id,
+			cn_ids_has(s->crashed.id, s->crashed.n, *id)
+				? "its daemon crashed or was killed"
+				: "no heartbeat comes from it");
+	}
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		enum cn_stop_answer of_group = check_group(s, &g, q, out);
 

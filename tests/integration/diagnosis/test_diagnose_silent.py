@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""While the ring waits for a member that has failed, `coronet diagnose` names that member, and
+`coronet ok-to-stop` does not count on it."""
+
+import harness  # noqa: F401
+import vsrun
+from checks import expect
+from findings import VOTEQUORUM, finds, finds_only, over_each_transport, status
+
+# The patience outlasts each part, and knet's links go down long before.
+PATIENT = {"token": 40000, "patience": "corosync",
+           "interface": [{"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}]}
+
+
+def answers(run, exit_status, text, *nodes):
+    done = run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "ok-to-stop", *nodes],
+                           check=False)
+    expect(done.returncode == exit_status and text in done.stdout,
+           f"ok-to-stop {nodes}: {done.returncode}, {done.stdout}{done.stderr}")
+
+
+def failed_member(args, transport):
+    """Node 3 is cut off and returns; then its daemon is killed."""
+    with vsrun.Run(args.build, 3, PATIENT, transport=transport, extra=VOTEQUORUM) as run:
+        run.up()
+        run.cluster.partition((1, 2))
+        answers(run, 1, "Node 3 is not counted: no heartbeat")
+        finds(run, 1, "silent", "No heartbeat comes from node 3")
+        run.cluster.merge()
+        finds(run, 1, "silent")
+        answers(run, 0, "It is safe")
+        run.cluster.kill(3)
+        answers(run, 1, "Node 3 is not counted: its daemon crashed")
+        answers(run, 0, "It is safe", "3")
+        finds(run, 1, "silent", "crashed or was killed on node 3")
+        finds(run, 1, "redundancy", "2 of 3 votes")
+        text = finds_only(run, 1, "silent", "redundancy", "dropped")
+        expect("cable" not in text and status(run)["members"] == 3, text)
+
+
+def without_heartbeats(args):
+    """Only the stalled ring shows the failure."""
+    with vsrun.Run(args.build, 3, {"token": 20000, "failure_detection": "classic"},
+                   extra=VOTEQUORUM) as run:
+        run.up()
+        answers(run, 0, "It is safe")
+        run.cluster.partition((1, 2))
+        answers(run, 1, "a member may have failed")
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [*over_each_transport(failed_member),
+                                           ("without heartbeats", without_heartbeats)])

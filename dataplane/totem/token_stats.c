@@ -85,11 +85,26 @@ static void note_token(struct cn_totem *t, uint32_t at, cn_ns now)
 	t->visit_at = now;
 }
 
+/**
+ * A round without new frames is no evidence that a member receives them. A hot ring makes thousands
+ * of those in a second, so they count only as often as an idle ring's.
+ */
+static bool is_scored(struct cn_totem *t, cn_ns now)
+{
+	if (t->ring->high_seq == t->scored_seq && now - t->scored_at < t->conf.hold_ns / 2) {
+		return false;
+	}
+	t->scored_seq = t->ring->high_seq;
+	t->scored_at = now;
+	return true;
+}
+
 void cn_token_stats_parked(struct cn_totem *t, uint32_t holder, cn_ns now)
 {
 	note_token(t, holder, now);
 	/* Members tell only the sender what they miss, so another's round says little here. */
-	if (holder == t->ring->me || now - t->missed_at > t->conf.hold_ns) {
+	if (t->aru_score != 0 && is_scored(t, now) &&
+		(holder == t->ring->me || now - t->missed_at > t->conf.hold_ns)) {
 		score_laggard(t, 0);
 	}
 }

@@ -29,6 +29,10 @@ class Knet:
         return keys
 
 
+# Settings for every file of this run, unless a part has its own. A script's --hot sets them.
+TOTEM_OF_RUN = {}
+
+
 def conf_text(nodes, transport="udpu", totem=None, system=None, extra=""):
     """Text of a corosync.conf that both daemons read.
 
@@ -39,7 +43,7 @@ def conf_text(nodes, transport="udpu", totem=None, system=None, extra=""):
     t = {"version": 2, "cluster_name": "netns", "transport": transport}
     if transport == "knet":
         t.update(crypto_cipher="none", crypto_hash="none")
-    t.update(totem or {})
+    t.update({**TOTEM_OF_RUN, **(totem or {})})
     s = {"sched_rr": "no", "priority": "0", "move_to_root_cgroup": "no"}
     s.update(system or {})
     out = [_section("totem", t), _section("system", s),

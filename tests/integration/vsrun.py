@@ -18,6 +18,7 @@ import sys
 import time
 
 import checks
+import clusterconf
 import host_stalls
 import isolate
 import netns
@@ -292,8 +293,11 @@ def arguments(doc):
     parser.add_argument("--rate", type=int, default=150,
                         help="messages a second of each client, where a part does not say")
     parser.add_argument("--keep", help="copy the files of a part that failed to this folder")
+    parser.add_argument("--hot", action="store_true", help="all nodes poll, so rings are hot")
     host_stalls.add_option(parser)
     args = parser.parse_args()
+    if args.hot:
+        clusterconf.TOTEM_OF_RUN["idle"] = "yield"
     args.build = os.path.abspath(args.build)
     isolate.enter_or_skip()
     return args

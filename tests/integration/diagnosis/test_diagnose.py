@@ -6,6 +6,7 @@ import json
 import re
 
 import harness  # noqa: F401
+import hot_ring
 import vsrun
 from findings import coronet, diagnose, finds, finds_only, over_each_transport
 
@@ -44,6 +45,20 @@ def faults(args, transport):
                        60, lambda: f"nobody names node 3: {[diagnose(run, n) for n in run.nodes]}")
         run.cluster.heal()
         return text
+
+
+def long_packets(args, transport):
+    """Node 2 drops a part of its long packets, which neither heartbeats nor pings show. It is
+    named for as long as that lasts."""
+    with vsrun.Run(args.build, 2, seed=args.seed, transport=transport) as run:
+        run.up()
+        hot_ring.becomes(run, args.hot)
+        run.cluster.run(2, ["nft", "table inet long { chain in { type filter hook input priority 0;"
+                            " udp length 700-1200 numgen random mod 10 < 3 drop; }; }"])
+        run.client(1, "--rate", 100, "--min", 800, "--max", 800)
+        finds(run, 1, "slow", "^Node 2 is slow, or loses packets")
+        run.cluster.run(2, ["nft", "delete table inet long"])
+        finds(run, 1, "slow")
 
 
 def paths(args, transport):
@@ -118,4 +133,5 @@ def endings(args, transport):
 
 
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), over_each_transport(faults, paths, files, endings))
+    vsrun.parts(vsrun.arguments(__doc__),
+                over_each_transport(faults, long_packets, paths, files, endings))

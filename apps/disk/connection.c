@@ -341,6 +341,23 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 	return rc;
 }
 
+/**
+ * A writer would pass an error on to its file system, although other nodes have the data. So its
+ * node ends, and it can fail over. A backup must not take a node down, so it gets the error.
+ *
+ * @param error of cn_volume_read()
+ */
+static int fail_read(const struct cn_connection *client, int error)
+{
+	if (error == 0) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot read the volume: it is too short; remove it, "
+					     "and the other nodes fill it again");
+	}
+	errno = error;
+	cn_disk_require(client->is_read_only, "read the volume");
+	return -EIO;
+}
+
 /** Takes the lock, and calls inspect() without it on a fresh volume; again after a restore. */
 static int inspect_fresh(struct cn_connection *client,
 	bool (*inspect)(void *buf, size_t len, uint64_t offset), void *buf, size_t len,
@@ -349,6 +366,7 @@ static int inspect_fresh(struct cn_connection *client,
 	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
 	uint64_t n_setbacks;
 	bool is_whole;
+	int error;
 	int rc;
 
 	pthread_mutex_lock(&cn_nbd_server.lock);
@@ -361,14 +379,11 @@ static int inspect_fresh(struct cn_connection *client,
 		}
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		is_whole = rc != 0 || inspect(buf, len, offset);
+		error = errno;
 		pthread_mutex_lock(&cn_nbd_server.lock);
 	} while (rc == 0 && count_setbacks() != n_setbacks);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
-	if (!is_whole) {
-		cn_disk_exit(CN_EXIT_FAILED, "cannot read the volume: it is too short; remove it, "
-					     "and the other nodes fill it again");
-	}
-	return rc;
+	return is_whole ? rc : fail_read(client, error);
 }
 
 /** Completes what was just read from the volume. It needs no majority. */

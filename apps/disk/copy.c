@@ -58,7 +58,9 @@ static uint64_t hash_block(uint64_t offset)
 	uint64_t words[CN_WITNESS_BLOCK_LEN / sizeof(uint64_t)] = {0};
 
 	/* What lies beyond the end counts as zeros, which it is once the volume has grown. */
-	(void)cn_volume_read(words, sizeof words, offset);
+	if (!cn_volume_read(words, sizeof words, offset) && errno != 0) {
+		return CN_WITNESS_UNREADABLE;
+	}
 	return hash_words(1, words, sizeof words / sizeof *words);
 }
 

@@ -82,4 +82,10 @@ static inline uint64_t cn_disk_min(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+/** The length from `offset` to the next multiple of `unit`, or to `end` if that is nearer. */
+static inline uint64_t cn_disk_part_len(uint64_t offset, uint64_t end, uint64_t unit)
+{
+	return cn_disk_min(end - offset, unit - offset % unit);
+}
+
 #endif

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -50,12 +51,50 @@ static void write_all(const void *data, size_t len, uint64_t offset)
 	}
 }
 
+/** Logs the first unreadable block of a range, unless it is the same as last time. Keeps errno. */
+static void report_unreadable(uint64_t offset, uint64_t end)
+{
+	static _Atomic uint64_t reported = UINT64_MAX;
+	const int error = errno;
+	uint8_t block[CN_VOLUME_BLOCK_LEN];
+
+	offset -= offset % sizeof block;
+	while (offset < end &&
+		pread(volume_fd, block, sizeof block, (off_t)place_of(offset)) == sizeof block) {
+		offset += sizeof block;
+	}
+	if (offset >= end) {
+		nbdkit_error("%s: a read of the volume has failed once: %s; check the medium",
+			cn_settings.dir, strerror(error));
+	} else if (atomic_exchange(&reported, offset) != offset) {
+		nbdkit_error("%s: cannot read the %zu bytes at %" PRIu64
+			     " of the disk (sector %" PRIu64
+			     " of the %s): %s; this node fills no other until a client writes or "
+			     "trims them, or the medium is replaced",
+			cn_settings.dir, sizeof block, offset, place_of(offset) / 512,
+			is_device() ? "device" : "volume", strerror(error));
+	}
+	errno = error;
+}
+
+/** A read that meets a bad sector first returns what lies before it, so only 0 is the end. */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
-	const ssize_t n = pread(volume_fd, buf, len, (off_t)place_of(offset));
+	for (size_t done = 0; done < len;) {
+		const ssize_t n = pread(volume_fd, (uint8_t *)buf + done, len - done,
+			(off_t)place_of(offset + done));
 
-	cn_disk_require(n >= 0, "read the volume");
-	return (size_t)n == len;
+		if (n < 0) {
+			report_unreadable(offset + done, offset + len);
+			return false;
+		}
+		if (n == 0) {
+			errno = 0;
+			return false;
+		}
+		done += (size_t)n;
+	}
+	return true;
 }
 
 /** Where the file system has no direct I/O, cn_volume_read_medium() relies on its eviction. */
@@ -105,28 +144,30 @@ uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end)
 	return is_device() ? end : cn_disk_seek(volume_fd, offset, SEEK_HOLE, end);
 }
 
+/** No page is written in two parts: the kernel would read it first, and it may be unreadable. */
 static void write_zeros(uint64_t offset, uint64_t end)
 {
 	static uint8_t zeros[ZEROS_LEN];
 
-	for (; offset < end; offset += ZEROS_LEN) {
-		write_all(zeros, cn_disk_min(end - offset, ZEROS_LEN), offset);
+	for (size_t n; offset < end; offset += n) {
+		n = cn_disk_part_len(offset, end, ZEROS_LEN);
+		write_all(zeros, n, offset);
 	}
 }
 
 /**
- * Moves *offset to the next stretch that is not all zeros on the medium, and sets *ret to it.
+ * Moves *offset to the next stretch that the medium does not show to be all zeros.
  *
+ * @param ret its bytes; NULL, with errno, if it cannot be read
  * @return its length; 0: there is none
  */
 static size_t find_nonzero(uint64_t *offset, uint64_t end, const uint8_t **ret)
 {
 	while (*offset < end && (*offset = cn_volume_next_data(*offset, end)) < end) {
-		const size_t len = cn_disk_min(end - *offset, CN_MEDIUM_READ_MAX);
+		const size_t len = cn_disk_part_len(*offset, end, CN_MEDIUM_READ_MAX);
 
 		*ret = cn_volume_read_medium(len, *offset);
-		cn_disk_require(*ret != NULL, "read the volume");
-		if (!cn_disk_is_zero(*ret, len)) {
+		if (*ret == NULL || !cn_disk_is_zero(*ret, len)) {
 			return len;
 		}
 		*offset += len;
@@ -140,10 +181,9 @@ static void overwrite_nonzero(uint64_t offset, uint64_t end)
 	const uint8_t *data;
 
 	for (size_t len; (len = find_nonzero(&offset, end, &data)) != 0; offset += len) {
-		for (size_t at = 0; at < len; at += ZEROS_LEN) {
-			const size_t n = cn_disk_min(len - at, ZEROS_LEN);
-
-			if (!cn_disk_is_zero(data + at, n)) {
+		for (size_t at = 0, n; at < len; at += n) {
+			n = cn_disk_part_len(offset + at, offset + len, ZEROS_LEN);
+			if (data == NULL || !cn_disk_is_zero(data + at, n)) {
 				write_zeros(offset + at, offset + at + n);
 			}
 		}
@@ -214,8 +254,8 @@ void cn_volume_fill(const struct cn_record *extent)
 		return;
 	}
 	for (size_t at = 0, n; at < extent->len; at += n) {
-		n = cn_disk_min(extent->len - at,
-			CN_VOLUME_BLOCK_LEN - (extent->offset + at) % CN_VOLUME_BLOCK_LEN);
+		n = cn_disk_part_len(
+			extent->offset + at, extent->offset + extent->len, CN_VOLUME_BLOCK_LEN);
 		if (cn_disk_is_zero(data + at, n)) {
 			write_all(data + from, at - from, extent->offset + from);
 			from = at + n;
@@ -498,6 +538,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 	}
 	*ret = (struct cn_index){.form = ret->form};
 	if (ret->form == CN_INDEX_EMPTY && find_nonzero(&offset, len, &data) != 0) {
+		cn_disk_require(data != NULL, "read the volume");
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}

@@ -60,7 +60,12 @@ void cn_volume_apply(const struct cn_record *record);
  */
 void cn_volume_fill(const struct cn_record *extent);
 
-/** @return false if the volume ends before, as it may during a restore @role any */
+/**
+ * Logs a block that it cannot read.
+ *
+ * @return false, with errno; that is 0 if the volume ends before, as it may during a restore
+ * @role any
+ */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);
 
 /**

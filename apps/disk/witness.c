@@ -15,14 +15,15 @@ void cn_witness_load(struct cn_witnesses *all, const struct cn_stored_witnesses 
 	*all = (struct cn_witnesses){0};
 	for (size_t i = 0; i < CN_WITNESS_SLOTS; i++) {
 		const uint64_t block = le64toh(stored->slot[i].block) - 1;
+		const uint64_t found = block < INT64_MAX / CN_WITNESS_BLOCK_LEN
+					       ? hash(block * CN_WITNESS_BLOCK_LEN)
+					       : CN_WITNESS_UNREADABLE;
 		struct cn_witness *w = &all->slot[i];
 
-		if (block < INT64_MAX / CN_WITNESS_BLOCK_LEN) {
+		if (found != CN_WITNESS_UNREADABLE) {
 			w->block = block;
 			w->hash = le64toh(stored->slot[i].hash);
-			w->state = hash(block * CN_WITNESS_BLOCK_LEN) == w->hash
-					   ? CN_WITNESS_HASHED
-					   : CN_WITNESS_SUSPECT;
+			w->state = found == w->hash ? CN_WITNESS_HASHED : CN_WITNESS_SUSPECT;
 		}
 	}
 }
@@ -133,7 +134,8 @@ struct cn_stored_witnesses cn_witness_store(struct cn_witnesses *all, cn_witness
 
 		if (w->state == CN_WITNESS_CHANGED) {
 			w->hash = hash(w->block * CN_WITNESS_BLOCK_LEN);
-			w->state = CN_WITNESS_HASHED;
+			w->state = w->hash != CN_WITNESS_UNREADABLE ? CN_WITNESS_HASHED
+								    : CN_WITNESS_EMPTY;
 		}
 		if (w->state != CN_WITNESS_EMPTY) {
 			stored.slot[i].block = htole64(w->block + 1);

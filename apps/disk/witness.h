@@ -39,6 +39,9 @@ struct cn_witnesses {
 	} slot[CN_WITNESS_SLOTS];
 };
 
+/** In place of a hash. Such a block shows nothing of the volume's age, so it is no witness. */
+#define CN_WITNESS_UNREADABLE UINT64_MAX
+
 /** @return the hash of the volume's CN_WITNESS_BLOCK_LEN bytes at this offset */
 typedef uint64_t cn_witness_hash_fn(uint64_t offset);
 

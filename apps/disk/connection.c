@@ -10,6 +10,11 @@
 
 /** Records of one request that are open at a time; together they fill the replica's window. */
 #define PIECES_MAX 16u
+/** The range of one record without data, and the least of one step of an erase [bytes]. */
+#define ERASE_PIECE_MAX (UINT64_C(16) << 20)
+#define ERASE_STEP_MIN  (UINT64_C(1) << 20)
+/** A step of an erase should hold the volume for about so long [ms]. */
+#define ERASE_STEP_MS 20u
 /** Runs of holes and data in one answer; the client asks again for the rest. */
 #define RUNS_MAX 512u
 /*
@@ -285,9 +290,9 @@ static struct cn_record take_piece(const struct cn_connection *client, struct cn
 		piece.kind = CN_RECORD_WRITE;
 		piece.data = zeros;
 	}
-	if (piece.data != NULL && piece.len > CN_NBD_DATA_MAX) {
-		piece.len = CN_NBD_DATA_MAX;
-	}
+	piece.len = piece.data != NULL ? cn_disk_min(piece.len, CN_NBD_DATA_MAX)
+				       : cn_disk_part_len(piece.offset, piece.offset + piece.len,
+						 ERASE_PIECE_MAX);
 	range->offset += piece.len;
 	range->len -= piece.len;
 	range->data = range->data != NULL ? (const uint8_t *)range->data + piece.len : NULL;
@@ -318,6 +323,31 @@ static int commit(struct request *request, struct cn_record range)
 	return rc;
 }
 
+/**
+ * Commits a range without data in steps, between which other requests go on. A medium that has to
+ * write the zeros would otherwise hold up every node for seconds. Steps grow while erasing is fast,
+ * so that a trim of terabytes does not take a commit for each MiB.
+ */
+static int commit_erase(struct request *request, struct cn_record step)
+{
+	const uint64_t end = step.offset + step.len;
+	uint64_t unit = ERASE_STEP_MIN;
+	int rc = 0;
+
+	for (; rc == 0 && step.offset < end; step.offset += step.len) {
+		const uint64_t before_ms = cn_nbd_server.erase_ms;
+
+		step.len = cn_disk_part_len(step.offset, end, unit);
+		rc = commit(request, step);
+		if (cn_nbd_server.erase_ms - before_ms > 2 * (uint64_t)ERASE_STEP_MS) {
+			unit = ERASE_STEP_MIN;
+		} else if (cn_nbd_server.erase_ms - before_ms < ERASE_STEP_MS && step.len == unit) {
+			unit = cn_disk_min(2 * unit, PIECES_MAX * ERASE_PIECE_MAX);
+		}
+	}
+	return rc;
+}
+
 int cn_connection_write(struct cn_connection *client, struct cn_record range)
 {
 	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
@@ -335,7 +365,9 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 	request.ticket = ++n_tickets;
 	TAILQ_INSERT_TAIL(&open_writes, &request, link);
 	rc = admit(&request, true);
-	rc = rc != 0 ? rc : commit(&request, range);
+	if (rc == 0) {
+		rc = range.data != NULL ? commit(&request, range) : commit_erase(&request, range);
+	}
 	TAILQ_REMOVE(&open_writes, &request, link);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	return rc;

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #define POLL_TIMEOUT_MS 100
+/** After holding the lock for so long, the poller lets the threads that wait for it go first. */
+#define LONG_POLL_MS 30u
 /** A daemon that is forming a ring is asked so often, once in each POLL_TIMEOUT_MS. */
 #define JOIN_TRIES 600
 
@@ -64,6 +66,7 @@ static struct coronet_replica_status checked_status(void)
 static void apply(void *context, const struct coronet_write *write)
 {
 	struct cn_submission *oldest = TAILQ_FIRST(&submissions);
+	const uint64_t began_ms = cn_disk_now_ms();
 	enum cn_record_verdict verdict;
 
 	(void)context;
@@ -71,6 +74,9 @@ static void apply(void *context, const struct coronet_write *write)
 		cn_volume_refuse_image();
 	}
 	verdict = cn_copy_apply(write);
+	if (write->len <= CN_RECORD_HEADER_MAX) {
+		cn_nbd_server.erase_ms += cn_disk_now_ms() - began_ms;
+	}
 	if (oldest != NULL && oldest->number == write->number) {
 		oldest->verdict = verdict;
 		oldest->index = write->index;
@@ -210,6 +216,8 @@ static void *poll_replica(void *arg)
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	(void)coronet_fd(cn_nbd_server.group, &fds[0].fd);
 	while (is_running) {
+		const uint64_t began_ms = cn_disk_now_ms();
+
 		if (atomic_load(&is_terminated) && !cn_nbd_server.is_ending) {
 			terminate();
 		}
@@ -224,6 +232,9 @@ static void *poll_replica(void *arg)
 		cn_condition_publish();
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		pthread_cond_broadcast(&cn_nbd_server.polled);
+		if (cn_disk_now_ms() - began_ms >= LONG_POLL_MS) {
+			(void)poll(NULL, 0, 1);
+		}
 		(void)poll(fds, 2, n == 0 ? POLL_TIMEOUT_MS : 0);
 		pthread_mutex_lock(&cn_nbd_server.lock);
 	}

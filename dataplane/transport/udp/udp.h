@@ -72,6 +72,7 @@ struct cn_transport {
 	uint32_t rx_at;    /**< message that is being cut */
 	uint32_t rx_off;   /**< bytes of it handed out */
 	uint32_t rx_empty; /**< reads in a row that found nothing, up to a limit */
+	uint32_t rx_ahead; /**< of the group's messages, read while the own socket had one */
 	bool rx_group;     /**< they came through the group's socket */
 	struct mmsghdr rx_msgs[CN_UDP_RX_BATCH];
 	struct iovec rx_iov[CN_UDP_RX_BATCH];

@@ -16,6 +16,9 @@
 /** After so many empty reads the caller is busy-polling, and what comes next will be alone. Asking
  * for one message then saves the kernel's attempt at a second. */
 #define BUSY_POLL_READS 4u
+/** The most multicasts that go ahead of a waiting unicast: twice the default window. A token that
+ * overtakes more costs only retransmissions. */
+#define GROUP_AHEAD_MAX 1024u
 
 void cn_udp_rx_init(struct cn_transport *t)
 {
@@ -109,7 +112,8 @@ static bool read_socket(struct cn_transport *t, enum cn_udp_fd which, uint32_t m
 
 /**
  * Reads what has come. A token must not overtake the multicasts that were sent before it and come
- * by another socket, so its socket is polled first and read last.
+ * by another socket, so its socket is polled first and read last. That has a limit, or a flood to
+ * the group would starve the token and the heartbeats.
  */
 static bool refill(struct cn_transport *t)
 {
@@ -130,9 +134,15 @@ static bool refill(struct cn_transport *t)
 		t->rx_empty = CN_MIN(t->rx_empty + 1, BUSY_POLL_READS);
 		return false;
 	}
-	if (fds[1].revents != 0 && read_socket(t, CN_UDP_FD_GROUP, max)) {
+	if (t->rx_ahead >= GROUP_AHEAD_MAX && read_socket(t, CN_UDP_FD_OWN, CN_UDP_RX_BATCH)) {
+		t->rx_ahead = 0;
 		return true;
 	}
+	if (fds[1].revents != 0 && read_socket(t, CN_UDP_FD_GROUP, max)) {
+		t->rx_ahead = fds[0].revents != 0 ? t->rx_ahead + t->rx_n : 0;
+		return true;
+	}
+	t->rx_ahead = 0;
 	/* Only one: later ones may have come after the look at the group. */
 	return fds[0].revents != 0 && read_socket(t, CN_UDP_FD_OWN, 1);
 }

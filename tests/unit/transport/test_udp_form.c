@@ -275,6 +275,39 @@ static void udp_rx__token_and_multicasts_wait__multicasts_first(void **state)
 	net_close(&net);
 }
 
+static void udp_rx__group_never_empty__unicast_is_read(void **state)
+{
+	enum { BURST = 8, BURSTS_MAX = 200, FLOOD_LEN = 900, HEARTBEAT_LEN = 70 };
+	struct net net;
+	struct cn_tx flood;
+	struct cn_tx heartbeat;
+	bool has_come = false;
+
+	(void)state;
+	if (!in_namespace) {
+		skip();
+	}
+	set_loopback(true);
+	net_open(&net, &(struct net_want){.n = 2, .multicast = true, .no_offload = true});
+	flood = (struct cn_tx){.frame = net_frame(&net, 0, FLOOD_LEN, 0), .to = CN_TO_ALL};
+	heartbeat = (struct cn_tx){.frame = net_frame(&net, 0, HEARTBEAT_LEN, 1), .to = 2};
+	net_send(&net, 0, &heartbeat, 1);
+	for (uint32_t burst = 0; burst < BURSTS_MAX && !has_come; burst++) {
+		struct net_node *node = &net.node[1];
+
+		for (uint32_t i = 0; i < BURST; i++) {
+			net_send(&net, 0, &flood, 1);
+		}
+		node->n_got = net.ops->rx(node->t, node->got, BURST);
+		has_come = node->n_got != 0 && net_is(node->got[0], HEARTBEAT_LEN, 1);
+		net_forget(&net, 1);
+	}
+	assert_true(has_come);
+	net_put(&net, 0, flood.frame);
+	net_put(&net, 0, heartbeat.frame);
+	net_close(&net);
+}
+
 static void udp_open__group_of_the_link__on_our_interface(void **state)
 {
 	struct net net;
@@ -393,6 +426,7 @@ int main(void)
 		cmocka_unit_test(udp_open__multicast_address_taken__refused),
 		cmocka_unit_test(udp_tx__multicast__every_other_node_once),
 		cmocka_unit_test(udp_rx__token_and_multicasts_wait__multicasts_first),
+		cmocka_unit_test(udp_rx__group_never_empty__unicast_is_read),
 		cmocka_unit_test(udp_open__group_of_the_link__on_our_interface),
 		cmocka_unit_test(udp_tx__link_local_without_a_zone__arrives),
 		cmocka_unit_test(udp_discard__multicast__tokens_stay),

@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The replicated disk serves on beside unreadable sectors, and during a long trim, on media that
+cannot write zeros. programs/bad_volume.c models them."""
+
+import errno
+import os
+import select
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect, expect_equal
+from nbd_disk import NODES, connect, everywhere, expect_end, part
+
+MIB, PAGE = 1 << 20, 4096
+SIZE = 64 * MIB
+# Of the pages with a bad sector, by node. The first is the last that start() writes, so a
+# checkpoint has its hash.
+BAD = {1: SIZE - PAGE, 2: 5 * MIB + 65536}
+
+
+def start(disk, args):
+    """Fills the disk; returns a client of node 1, and the content."""
+    library = f"{args.build}/tests/integration/libbad_volume.so"
+    for node in NODES:
+        preload = disk.cluster.nodes[node].kind.preload(library)
+        disk.prefixes[node] = ["env", preload, f"CORONET_TEST_VOLUME={disk.dir(node)}"]
+    disk.start(*NODES)
+    client, content = connect(disk, 1), bytearray(os.urandom(SIZE))
+    for at in range(0, SIZE, 4 * MIB):
+        client.write(at, content[at:at + 4 * MIB])
+    everywhere(disk, SIZE - PAGE, content[-PAGE:])
+    return client, content
+
+
+def damage(disk):
+    for node, page in BAD.items():
+        disk.file(node, "bad_sector").symlink_to(str(page + 512))
+
+
+def trim(client, content, start_at, end):
+    client.request(nbd.TRIM, start_at, length=end - start_at)
+    content[start_at:end] = bytes(end - start_at)
+
+
+def all_have(disk, content):
+    for at in range(0, SIZE, 16 * MIB):
+        everywhere(disk, at, content[at:at + 16 * MIB])
+
+
+def both_donors_have_a_bad_sector(disk, args):
+    """They name it and serve on, also through a restart. Node 3 is filled once it is trimmed."""
+    client, content = start(disk, args)
+    disk.kill_servers(3)
+    disk.file(3, "volume").unlink()
+    vsrun.wait_for(lambda: all(any(disk.file(n, "replica").glob("snapshot-*")) for n in BAD), 60,
+                   "the logs are not trimmed")
+    damage(disk)
+    disk.start(3)
+    for node, page in BAD.items():
+        vsrun.wait_for(lambda n=node, p=page: f"{PAGE} bytes at {p} " in disk.errors(n), 90,
+                       f"node {node} does not name its sector")
+    disk.kill_servers(1)
+    disk.start(1)
+    client = connect(disk, 1)
+    content[:6] = b"served"
+    client.write(0, b"served")
+    connect(disk, 2).expect(0, b"served")
+    for page in BAD.values():
+        trim(client, content, page, page + PAGE)
+    all_have(disk, content)
+
+
+def a_trim_overwrites_bad_sectors(disk, args):
+    """It begins within a page, and a backup is open, which cannot save the old block."""
+    client, content = start(disk, args)
+    damage(disk)
+    backup = connect(disk, 2, b"snapshot")
+    trim(client, content, 5 * MIB + 512, SIZE)
+    all_have(disk, content)
+    backup.request(nbd.READ, BAD[2], errno.EIO, length=PAGE)
+
+
+def clients_read_a_bad_sector(disk, args):
+    """A backup gets an error. A writer's node ends, so that its client turns to a sound copy."""
+    client, content = start(disk, args)
+    damage(disk)
+    for export in b"snapshot", b"readonly":
+        connect(disk, 2, export).request(nbd.READ, BAD[2] - PAGE, errno.EIO, length=2 * PAGE)
+    client.send(nbd.READ, BAD[1] - PAGE, length=2 * PAGE)
+    expect_end(disk, 1, "cannot read the volume: Input/output error")
+    connect(disk, 2).expect(BAD[1], content[BAD[1]:])
+
+
+def requests_pass_a_long_trim(disk, args):
+    """The trim cannot end before the test lifts the limit, or half a minute has passed."""
+    client, content = start(disk, args)
+    for node in NODES:
+        disk.file(node, "mb_per_s").symlink_to("2")
+    client.send(nbd.TRIM, MIB, length=SIZE - MIB)
+    with open(disk.file(2, "volume"), "rb") as volume:
+        vsrun.wait_for(lambda: os.pread(volume.fileno(), PAGE, MIB) == bytes(PAGE), 60,
+                       "the trim does not begin")
+    connect(disk, 2).write(0, b"passed")
+    everywhere(disk, 0, b"passed")
+    expect(not select.select([client.socket], [], [], 0)[0], "they have waited for the trim")
+    for node in NODES:
+        disk.file(node, "mb_per_s").unlink()
+    expect_equal("the trim's error", client.error(), 0)
+    all_have(disk, b"passed" + content[6:MIB] + bytes(SIZE - MIB))
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
+        both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
+        requests_pass_a_long_trim)])

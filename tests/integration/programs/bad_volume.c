@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A faulty medium for test_disk_bad_media.py, preloaded into nbdkit. The file `volume` in the
+ * directory CORONET_TEST_VOLUME can punch no holes. Symbolic links beside it say what else holds:
+ * `bad_sector` is the offset of a sector that is unreadable until its whole page is written, and
+ * `mb_per_s` limits the writes.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define EXPORT   __attribute__((visibility("default")))
+#define PAGE_LEN 4096
+
+static const char *path_of(const char *name)
+{
+	static _Thread_local char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/%s", secure_getenv("CORONET_TEST_VOLUME"), name);
+	return path;
+}
+
+static bool is_volume(int fd)
+{
+	struct stat opened;
+	struct stat named;
+
+	return fstat(fd, &opened) == 0 && stat(path_of("volume"), &named) == 0 &&
+	       opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
+/** @return 0 if it is not set, or the file is not the volume */
+static off_t setting(int fd, const char *name)
+{
+	char value[24] = "";
+
+	return is_volume(fd) && readlink(path_of(name), value, sizeof value - 1) > 0
+		       ? strtol(value, NULL, 10)
+		       : 0;
+}
+
+/** @return where the page with the bad sector begins; -1 if the range does not touch it */
+static off_t bad_page(int fd, size_t len, off_t offset)
+{
+	const off_t sector = setting(fd, "bad_sector");
+	const off_t page = sector - sector % PAGE_LEN;
+
+	return sector != 0 && page + PAGE_LEN > offset && page < offset + (off_t)len ? page : -1;
+}
+
+/** As in Linux, a buffered read returns what lies before the bad page. */
+EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
+{
+	const off_t page = bad_page(fd, nbytes, offset);
+
+	if (page >= 0 && (page <= offset || (fcntl(fd, F_GETFL) & O_DIRECT) != 0)) {
+		errno = EIO;
+		return -1;
+	}
+	return syscall(SYS_pread64, fd, buf, page >= 0 ? (size_t)(page - offset) : nbytes, offset);
+}
+
+/** Linux has to read a page before it can change a part of it. */
+EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
+{
+	const off_t page = bad_page(fd, n, offset);
+	const off_t mb_per_s = setting(fd, "mb_per_s");
+
+	if (page >= 0 && (page < offset || page + PAGE_LEN > offset + (off_t)n)) {
+		errno = EIO;
+		return -1;
+	}
+	if (page >= 0) {
+		(void)unlink(path_of("bad_sector"));
+	}
+	if (mb_per_s != 0) {
+		(void)usleep((useconds_t)((off_t)n / mb_per_s));
+	}
+	return syscall(SYS_pwrite64, fd, buf, n, offset);
+}
+
+EXPORT int fallocate64(int fd, int mode, off_t offset, off_t len)
+{
+	if (is_volume(fd)) {
+		errno = EOPNOTSUPP;
+		return -1;
+	}
+	return (int)syscall(SYS_fallocate, fd, mode, offset, len);
+}

@@ -13,8 +13,7 @@
 /** The lowest number from seq on that is private to this start of the daemon. */
 static uint64_t next_private(const struct cn_memb *m, uint64_t seq)
 {
-	uint64_t start = m->start_number;
-	uint64_t own = seq - seq % CN_RING_SEQ_BLOCK + HALF_BLOCK + start % HALF_BLOCK;
+	uint64_t own = seq - seq % CN_RING_SEQ_BLOCK + HALF_BLOCK + m->start_number % HALF_BLOCK;
 
 	return own >= seq ? own : own + CN_RING_SEQ_BLOCK;
 }

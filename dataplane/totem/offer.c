@@ -29,9 +29,9 @@ bool cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
 {
 	struct cn_offer *offer = &t->ring->offer;
 	const struct cn_out *out = t->ops->next(t->env, CN_OUT_NORMAL);
-	bool invited = offer->state == CN_OFFER_INVITED;
 
-	if (!invited || !is_up_to_date(t) || out == NULL || !qualifies(t, out)) {
+	if (offer->state != CN_OFFER_INVITED || !is_up_to_date(t) || out == NULL ||
+		!qualifies(t, out)) {
 		return false;
 	}
 	offer->state = CN_OFFER_OPEN;

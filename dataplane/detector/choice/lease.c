@@ -238,7 +238,7 @@ void cn_detector_resign(struct cn_detector *d, cn_ns now)
 {
 	cn_assert(d->ring == CN_RING_DOWN);
 	d->resigned = true;
-	for (uint32_t i = 0; i < d->n && d->resigned; i++) {
+	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].lease.held_until = cn_ns_min(d->node[i].lease.held_until, now);
 	}
 	cn_detector_schedule(d, CN_WORK_REFRESH);

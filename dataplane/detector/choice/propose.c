@@ -40,8 +40,7 @@ static bool expects_members_back(const struct cn_detector *d)
 static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 {
 	/* A rival set may yet fail to form, and with wait_for_all a lost quorum does not return. */
-	bool waits = d->rule.wait_for_all;
-	struct cn_node_set possible = waits ? d->reachable : cn_foresee_available(d);
+	struct cn_node_set possible = d->rule.wait_for_all ? d->reachable : cn_foresee_available(d);
 
 	if (!d->rule.quorate || !cn_detector_watches_all(d)) {
 		return;
@@ -80,8 +79,7 @@ static struct cn_node_set while_waiting(
 			d->node[i].chosen || (d->node[i].member && cn_node_set_has(wanted, i)));
 	}
 	for (uint32_t i; cn_node_set_count(&nodes) > 1 && cn_node_set_pop(&holders, &i);) {
-		if (n_proposed == 1 ? true
-				    : d->ring == CN_RING_DOWN && cn_lease_backs_quorum(d, i)) {
+		if (n_proposed == 1 || (d->ring == CN_RING_DOWN && cn_lease_backs_quorum(d, i))) {
 			cn_node_set_put(&nodes, i, true);
 		}
 	}

@@ -15,10 +15,7 @@ static uint32_t count(uint32_t set)
  */
 uint32_t cn_barring_witnesses(const struct cn_barring_facts *f)
 {
-	uint32_t witnesses = f->voters & ~f->self & ~f->wrong_state;
-
-	witnesses &= ~f->outvoted;
-	return witnesses;
+	return f->voters & ~f->self & ~f->wrong_state & ~f->outvoted;
 }
 
 /**

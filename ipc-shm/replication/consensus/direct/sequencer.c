@@ -46,9 +46,9 @@ static void put(struct cn_durable *d, struct coronet_member origin, const struct
 static bool has_room(const struct cn_durable *d)
 {
 	const struct cn_direct_sequencer *s = &d->direct.sequencer;
-	uint64_t needed = s->committed;
 
-	return cn_durable_sequences(d) && s->end - needed <= s->buffer.cap - d->host.limits.stream;
+	return cn_durable_sequences(d) &&
+	       s->end - s->committed <= s->buffer.cap - d->host.limits.stream;
 }
 
 bool cn_direct_submit(struct cn_durable *d, const struct cn_durable_msg *m)

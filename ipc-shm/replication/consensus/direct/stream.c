@@ -149,12 +149,11 @@ static cn_ns first_timeout(const struct cn_stream_sender *s, const struct cn_str
 {
 	const cn_ns normal = 2 * (s->rtt + limits->ack_delay);
 	const uint32_t doublings = CN_MIN(s->stall.n_copies, DOUBLINGS_MAX);
-	cn_ns hot = limits->hot_floor;
+	const cn_ns hot = CN_MAX(limits->hot_floor, 2 * s->rtt);
 
 	if (limits->hot_floor == 0 || s->rtt == 0) {
 		return normal;
 	}
-	hot = CN_MAX(hot, 2 * s->rtt);
 	return cn_ns_min(hot << doublings, normal);
 }
 

@@ -7,14 +7,18 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <poll.h>
 
 /** Records of one request that are open at a time; together they fill the replica's window. */
 #define PIECES_MAX 16u
 /** The range of one record without data, and the least of one step of an erase [bytes]. */
 #define ERASE_PIECE_MAX (UINT64_C(16) << 20)
 #define ERASE_STEP_MIN  (UINT64_C(1) << 20)
-/** A step of an erase should hold the volume for about so long [ms]. */
+/** A step of an erase that holds the volume for so long is slow [ms]. */
 #define ERASE_STEP_MS 20u
+/** A slow step is followed by a pause of this fraction of its time. Another request needs several
+ * round trips between the nodes, and each would otherwise wait for a step. */
+#define ERASE_PAUSE_SHARE 4u
 /** Runs of holes and data in one answer; the client asks again for the rest. */
 #define RUNS_MAX 512u
 /*
@@ -323,6 +327,13 @@ static int commit(struct request *request, struct cn_record range)
 	return rc;
 }
 
+static void pause_unlocked(uint64_t ms)
+{
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	(void)poll(NULL, 0, (int)ms); /* a shorter pause does no harm */
+	pthread_mutex_lock(&cn_nbd_server.lock);
+}
+
 /**
  * Commits a range without data in steps, between which other requests go on. A medium that has to
  * write the zeros would otherwise hold up every node for seconds. Steps grow while erasing is fast,
@@ -336,12 +347,15 @@ static int commit_erase(struct request *request, struct cn_record step)
 
 	for (; rc == 0 && step.offset < end; step.offset += step.len) {
 		const uint64_t before_ms = cn_nbd_server.erase_ms;
+		uint64_t took_ms;
 
 		step.len = cn_disk_part_len(step.offset, end, unit);
 		rc = commit(request, step);
-		if (cn_nbd_server.erase_ms - before_ms > 2 * (uint64_t)ERASE_STEP_MS) {
+		took_ms = cn_nbd_server.erase_ms - before_ms;
+		if (took_ms >= ERASE_STEP_MS && step.offset + step.len < end) {
 			unit = ERASE_STEP_MIN;
-		} else if (cn_nbd_server.erase_ms - before_ms < ERASE_STEP_MS && step.len == unit) {
+			pause_unlocked(took_ms / ERASE_PAUSE_SHARE);
+		} else if (step.len == unit) {
 			unit = cn_disk_min(2 * unit, PIECES_MAX * ERASE_PIECE_MAX);
 		}
 	}

@@ -175,6 +175,7 @@ def from_init(args, argv, kind=None, addresses=init_folder.ONE_LINK[:2]):
         run.up()
         send(run, *run.nodes)
         # The file has the default lease, which seldom runs while other programs share the CPUs.
+        # test_hot_defaults.py runs alone, and requires a share of offers.
         takes_offers(run, count=1)
         run.clients_have(50, 60)
         return end(run)

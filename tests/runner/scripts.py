@@ -20,6 +20,7 @@ OTHER_SUITE = {
     "sim/test_swarm.py": "swarm",
     "integration/dpdk/test_dpdk_guest.py": "eal",
     "integration/dpdk/test_eal_args.py": "eal",
+    "integration/test_hot_defaults.py": "hot",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
     "integration/replicas/test_replica_room.py": "large",
@@ -42,7 +43,8 @@ OTHER_SUITE = {
 OTHER_SCHEDULE = {
     # Traces the system calls of a polling thread, which needs a CPU to itself.
     "integration/dpdk/test_dpdk_silence.py": When.ALONE,
-    # Its daemons need all CPUs.
+    # Their daemons need all CPUs.
+    "integration/test_hot_defaults.py": When.ALONE,
     "integration/test_many_nodes.py": When.ALONE,
     # Its token timeout of 100 ms leaves no time to wait for a CPU.
     "integration/replicas/test_full_links.py": When.ALONE,
@@ -95,13 +97,13 @@ def schedule_of(script):
     return OTHER_SCHEDULE.get(script, FOLDERS[script.split("/")[0]])
 
 
-def start(session, suite, build, script, long=True, only=None):
+def start(session, suite, build, script, long=True, only=None, options=()):
     """Schedules a script on a build. long: with --full, in its long form. only: selects parts."""
     # A suite that borrows scripts may take two of one name, from different folders.
     name = os.path.basename(script) if suite_of(script) == suite else script
     path = session.require(suite, build, name)
     if path is not None:
-        command = [os.path.join(ROOT, "tests", script), "--build", path]
+        command = [os.path.join(ROOT, "tests", script), "--build", path, *options]
         command += ["--only", only] if only else []
         session.check(suite, build, name, command + ["--full"] * (session.full and long),
                       schedule_of(script))

@@ -42,6 +42,11 @@ TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "inte
 # The scripts of the suite shipped, and the parts that it selects. AF_XDP loads DPDK's module.
 SHIPPED_SCRIPTS = {"integration/test_ring.py": None, "integration/test_replicas_short.py": "kills",
                    "integration/replicas/test_durable.py": "af_xdp"}
+# The scripts of the suite hot without --full, and the parts that it selects.
+HOT_SCRIPTS = {"integration/diagnosis/test_diagnose.py": "udpu",
+               "integration/diagnosis/test_diagnose_silent.py": "knet",
+               "integration/faults/test_quorum_faults.py": None,
+               "integration/faults/test_reload_faults.py": "removed, knet"}
 # The daemon "$0" has the transports that need no library, and no optional part.
 ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p' | xargs)" = \
     'transport udpu transport udp transport knet'"""
@@ -108,6 +113,14 @@ def run_shipped(session):
     build = builds.shipped()
     for script, only in SHIPPED_SCRIPTS.items():
         scripts.start(session, "shipped", build, script, long=False, only=only)
+
+
+def run_hot(session):
+    """A hot ring makes thousands of rounds a second, which breaks what counts rounds as time."""
+    every = {script: None for script in scripts.find()
+             if scripts.suite_of(script) in ("diagnosis", "faults")}
+    for script, only in (every if session.full else HOT_SCRIPTS).items():
+        scripts.start(session, "hot", GCC, script, long=False, only=only, options=["--hot"])
 
 
 def run_tidy(session):
@@ -315,6 +328,8 @@ STAGES = ((
           CLUSTER),
     Suite("system", "ci", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("diagnosis", "ci", "findings and the manual's procedures, over udpu and knet", CLUSTER),
+    Suite("hot", "ci", "the suites diagnosis and faults on hot rings; offers with the defaults",
+          CLUSTER, run_hot),
 ), (
     Suite("parity", "ci", "a fault harms clients, Pacemaker and sbd no more than on Corosync",
           (*CLUSTER, "parity")),

@@ -46,7 +46,7 @@ def call(command):
 
 
 def build(path, names):
-    """Compiles the programs that catch these mutants; the output of the step that failed, or None."""
+    """Compiles the programs that catch these mutants; the output of a failed step, or None."""
     source = path + "-source"
     try:
         wrong_code.make_copy(ROOT, source)

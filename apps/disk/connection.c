@@ -156,10 +156,11 @@ static int take_disk(struct request *request)
 	return rc;
 }
 
-/** The client's previous connection may have left writes behind on this node. */
+/** A writer's previous connection may have left writes behind on this node. A read-only client,
+ * such as a health probe, fences nobody, and must not wait for the end of a long trim. */
 static bool has_earlier_writes(const struct cn_connection *client)
 {
-	return !TAILQ_EMPTY(&open_writes) &&
+	return !client->is_read_only && !TAILQ_EMPTY(&open_writes) &&
 	       TAILQ_FIRST(&open_writes)->ticket <= client->last_ticket;
 }
 

@@ -86,7 +86,10 @@ void cn_durable_forget_epochs(struct cn_durable *d)
 	copy_to_state(d);
 }
 
-/** The first epochs of an absence show the most, so later restarts do not displace those two. */
+/**
+ * Records an epoch that began without some voter. If the table is full, the two oldest stay: they
+ * lie closest to where that voter's log may have forked.
+ */
 static void keep_epoch(struct cn_stored_past *kept, struct cn_first_entry first)
 {
 	struct cn_first_entry *epochs = kept->report.epochs;

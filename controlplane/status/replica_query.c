@@ -137,6 +137,7 @@ const char *cn_replica_query_warning_name(uint32_t warning)
 		[CN_WARNING_CERTIFICATE] = "replica_certificate",
 		[CN_WARNING_ACCESS_FILE] = "replica_access_file",
 		[CN_WARNING_EXPIRY] = "replica_expiry",
+		[CN_WARNING_SLOW_DISK] = "replica_slow_disk",
 	};
 
 	return warning < CN_WARNING_N ? names[warning] : "replica";

@@ -55,6 +55,7 @@ enum cn_replica_warning {
 	CN_WARNING_CERTIFICATE = 12, /**< its certificates fail, or a PEM file is bad */
 	CN_WARNING_ACCESS_FILE = 13, /**< the access file is bad, so the earlier rules apply */
 	CN_WARNING_EXPIRY = 14,      /**< a certificate of its chain, or a CA, expires soon */
+	CN_WARNING_SLOW_DISK = 15,   /**< it keeps up, but syncs far more slowly than a peer */
 	CN_WARNING_N
 };
 

@@ -294,6 +294,12 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 			"Check the program, its link, and the disk of %s.",
 			seconds(s->sync_ns), r->config.directory);
 		break;
+	case CN_WARNING_SLOW_DISK:
+		add(t,
+			"A sync takes %.3f s, far longer than at a peer, so this replica's clients "
+			"wait. Check the disk of %s, and that the program polls in time.",
+			seconds(s->last_sync_ns), r->config.directory);
+		break;
 	case CN_WARNING_CALLBACK:
 		add(t,
 			"The program's %s() fails or refuses, and is tried again. Look for the "

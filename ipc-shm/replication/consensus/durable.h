@@ -96,6 +96,7 @@ struct cn_durable_status {
 	uint64_t clock_ns;
 	int64_t skew_ns;
 	cn_ns sync_ns, wait_ns;
+	cn_ns last_sync_ns; /**< without the time of other requests */
 	enum cn_replica_warning warning;
 	enum cn_replica_mode mode;
 	uint32_t sequencer;

@@ -12,6 +12,22 @@
 #define BACKOFF_DOUBLINGS 6u
 /** With own_state, a log of so many times `log_min` without a snapshot is a warning. */
 #define UNSTORED_FACTOR 16u
+/** A disk is slow after so many slow syncs in a row, if a peer's is so many times faster. */
+#define SLOW_SYNCS  5u
+#define SLOW_FACTOR 4u
+
+static void count_slow_syncs(struct cn_durable *d, enum cn_store_op op, cn_ns took)
+{
+	struct cn_durable_health *h = &d->health;
+
+	/* A check of the files syncs only if nothing was appended since the last one. */
+	if (op == CN_STORE_CHECK && h->checked_appends != d->counters.appends) {
+		h->checked_appends = d->counters.appends;
+	} else if (op == CN_STORE_APPEND || op == CN_STORE_CHECK) {
+		h->last_sync_ns = took;
+		h->n_slow_syncs = took >= CN_TIME_SYNC_SLOW(d) ? h->n_slow_syncs + 1 : 0;
+	}
+}
 
 void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request *r)
 {
@@ -27,6 +43,7 @@ void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request
 		/* An append may wait behind many slow chunks of a snapshot. */
 		d->health.sync_ns = CN_MAX(now - d->health.busy_since, d->health.sync_ns);
 	}
+	count_slow_syncs(d, r->op, now - d->health.busy_since);
 	d->health.busy_since = now;
 }
 
@@ -110,6 +127,20 @@ static enum cn_replica_warning slowness(const struct cn_durable *d)
 	return CN_WARNING_NONE;
 }
 
+/** A replica applies only what is on its own disk, so a slow one delays that replica's clients. */
+static bool has_slow_disk(const struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->reports.n && d->health.n_slow_syncs >= SLOW_SYNCS; i++) {
+		const struct cn_durable_report *r = &d->reports.of[i];
+
+		if (r->is_copy &&
+			CN_MAX(r->sync_ns, r->wait_ns) < d->health.last_sync_ns / SLOW_FACTOR) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static enum cn_replica_warning lesser_warning(const struct cn_durable *d, int64_t skew_ns)
 {
 	const int64_t tolerance = (int64_t)CN_TIME_CLOCK_SKEW(d);
@@ -124,7 +155,10 @@ static enum cn_replica_warning lesser_warning(const struct cn_durable *d, int64_
 	if (d->direct.fallback.node != 0) {
 		return CN_WARNING_FALLBACK;
 	}
-	return skew_ns > tolerance || skew_ns < -tolerance ? CN_WARNING_CLOCK : CN_WARNING_NONE;
+	if (skew_ns > tolerance || skew_ns < -tolerance) {
+		return CN_WARNING_CLOCK;
+	}
+	return has_slow_disk(d) ? CN_WARNING_SLOW_DISK : CN_WARNING_NONE;
 }
 
 void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_status *ret)
@@ -132,6 +166,7 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 	ret->clock_ns = d->host.wall_clock(d->host.env);
 	ret->skew_ns = (int64_t)(ret->clock_ns - cn_durable_majority_clock(d, ret->clock_ns));
 	ret->sync_ns = d->health.sync_ns;
+	ret->last_sync_ns = d->health.last_sync_ns;
 	ret->wait_ns = waited(d);
 	ret->waits_for_disk = ret->wait_ns >= CN_TIME_DISK_WAIT(d);
 	ret->failed_callback = d->health.failed_callback;

@@ -61,6 +61,8 @@
 #define CN_TIME_DISK_FAILURE(d) CN_TIME_SHARE(d, 60, 1)
 /** A request that has been open for 250 ms is reported. */
 #define CN_TIME_DISK_WAIT(d) CN_TIME_SHARE(d, 1, 4)
+/** Syncs of 100 ms are worth a warning, if a peer's are far shorter. */
+#define CN_TIME_SYNC_SLOW(d) CN_TIME_SHARE(d, 1, 10)
 /** A sync lengthens timeouts as one of at most 8 s, so that a hung disk delays nothing for good. */
 #define CN_TIME_SYNC_MAX(d) CN_TIME_SHARE(d, 8, 1)
 /** A replica that is 1 s behind the commits, or its disk, is no copy. */

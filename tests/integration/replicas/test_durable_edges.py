@@ -297,6 +297,19 @@ def slow_disks(args):
         return g.verdict()
 
 
+def one_slow_disk(args):
+    """It is fast enough to keep up."""
+    with Group(args) as g:
+        g.begin()
+        g.set(3, "sync_ms", 400)
+        g.says(1, "diagnose", f"clients wait. Check the disk of {g.directory(3)},")
+        g.says(1, "diagnose --json", "replica_slow_disk")
+        g.set(3, "sync_ms", 0)
+        vsrun.wait_for(lambda: "replica_slow_disk" not in g.coronet(1, "diagnose", "--json").stdout,
+                       60, "the finding outlasts its cause")
+        return g.verdict()
+
+
 def hand_over(args):
     """An embedded sequencer stops, and its disk hangs meanwhile. So does the ring, which nobody
     polls there: the others can only have elected before."""
@@ -381,6 +394,7 @@ if __name__ == "__main__":
             creator_reboots, growing_beside_a_cut, two_histories, main_site_returns,
             backup_is_noticed, last_copy_is_kept, created_alone, creator_loses_its_state,
             recover_twice, hung_disk, remove_beside_a_hung_disk, slow_disks, hand_over,
-            rejected_snapshot, clock_ahead, clone_with_a_slow_clock, dead_voter, on_tmpfs)),
+            rejected_snapshot, clock_ahead, clone_with_a_slow_clock, dead_voter, on_tmpfs,
+            one_slow_disk)),
         ("damaged_note", damaged_snapshot(1)),
         ("damaged_snapshot", damaged_snapshot(2, "--own-state"))])

@@ -348,6 +348,37 @@ static void writes_go_at_the_pace_of_slow_disks(void **state)
 	write_slowly(b, CN_SEC(4));
 }
 
+/** A writes ten times a second, or is idle. @return in how many of those tenths C has warned */
+static uint32_t count_slow_disk_warnings(uint32_t n_tenths, bool writes)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < n_tenths; i++) {
+		write_some(a, writes, 8);
+		cn_bed_run(CN_MS(100));
+		n += cn_bed_status(c).warning == CN_WARNING_SLOW_DISK;
+		assert_int_equal(cn_bed_status(a).warning, CN_WARNING_NONE);
+	}
+	return n;
+}
+
+static void a_disk_that_stays_slow_is_named(void **state)
+{
+	(void)state;
+	begin(3);
+	c->disk_delay = CN_MS(200);
+	assert_int_equal(count_slow_disk_warnings(5, true), 0);
+	(void)count_slow_disk_warnings(20, true);
+	assert_int_equal(count_slow_disk_warnings(30, true), 30);
+	assert_int_equal(count_slow_disk_warnings(30, false), 30);
+	assert_true(cn_bed_status(c).is_copy);
+	c->disk_delay = 0;
+	cn_bed_run(CN_SEC(3));
+	assert_int_equal(count_slow_disk_warnings(10, false), 0);
+	a->disk_delay = b->disk_delay = c->disk_delay = CN_MS(400);
+	assert_int_equal(count_slow_disk_warnings(60, true), 0);
+}
+
 static void a_stall_shorter_than_an_election_deposes_nobody(void **state)
 {
 	uint64_t epoch;
@@ -525,6 +556,7 @@ int main(int argc, char **argv)
 		TEST(a_hung_disk_is_no_copy),
 		TEST(a_disk_that_falls_behind_is_no_copy),
 		TEST(no_change_rests_on_a_hung_disk),
+		TEST(a_disk_that_stays_slow_is_named),
 		TEST(writes_go_at_the_pace_of_slow_disks),
 		DIRECT(a_stall_shorter_than_an_election_deposes_nobody),
 		TEST(snapshots_on_slow_disks_cause_no_election),

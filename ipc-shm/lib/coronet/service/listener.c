@@ -298,7 +298,9 @@ void cn_service_listener_describe(
 			       l->keys.certificate_fault[0] != '\0' || l->keys.is_forbidden;
 
 	cn_server_describe(&l->server, &ret->service);
-	if (ret->warning != CN_WARNING_NONE && !(is_minor && is_urgent)) {
+	/* A slow disk only costs time, so its warning hides none of the following. */
+	if (ret->warning != CN_WARNING_NONE && ret->warning != CN_WARNING_SLOW_DISK &&
+		!(is_minor && is_urgent)) {
 		return;
 	}
 	if (l->keys.access_file.fault[0] != '\0') {

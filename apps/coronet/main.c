@@ -216,7 +216,9 @@ static int flushed(int status)
 	if (fflush(stdout) == 0 && ferror(stdout) == 0) {
 		return status;
 	}
-	(void)fprintf(stderr, "coronet: cannot write the output: %s\n", strerror(errno));
+	(void)fprintf(stderr,
+		"coronet: cannot write the output: %s; any change is made all the same\n",
+		strerror(errno));
 	return CN_CMD_FAILED;
 }
 

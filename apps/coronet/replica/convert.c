@@ -24,10 +24,13 @@ int cn_replica_cmd_convert(const struct cn_replica_args *args)
 	version = dir.found.version;
 	/* An interrupted conversion may have reached only one copy of the state, so it runs anyway.
 	 */
-	if (!cn_replica_cmd_become_owner(args->target) ||
-		!cn_replica_cmd_open(
-			args->target, (struct cn_store_options){.converts = true}, &dir)) {
+	if (!cn_replica_cmd_become_owner(args->target)) {
 		return CN_CMD_FAILED;
+	}
+	if (!cn_replica_cmd_open(args->target, (struct cn_store_options){.converts = true}, &dir)) {
+		return cn_replica_cmd_fail(
+			"%s may have the new version already; mend that, and run the command again",
+			args->target);
 	}
 	cn_offline_close(&dir);
 	if (version == CN_FORMAT_VERSION) {

@@ -23,6 +23,11 @@ int cn_replica_cmd_create(const struct cn_replica_args *args)
 	if (err == CS_ERR_BUSY) {
 		return cn_replica_cmd_fail("%s is in use: stop its replica first", args->directory);
 	}
+	if (err == CS_ERR_ACCESS && (errno == EIO || errno == ENOSPC)) {
+		return cn_replica_cmd_fail("%s: %s; if it was unused, it may begin a group all the "
+					   "same: see coronet replica verify",
+			args->directory, strerror(errno));
+	}
 	if (err == CS_ERR_ACCESS) {
 		return cn_replica_cmd_fail("%s: %s", args->directory, strerror(errno));
 	}

@@ -3,6 +3,7 @@
 #include "apps/coronet/replica/inquiry.h"
 
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "ipc-shm/proto/replica_report.h"
 #include "rings/base/clock.h"
 
 #include <unistd.h>
@@ -10,7 +11,13 @@
 #define REPEAT_NS CN_MS(500)
 
 /** What has come of the request so far. */
-enum echo { SILENCE, ALONE, REPLIED };
+enum echo {
+	UNSENT, /**< it waits for the first view, or for a report of its addressee */
+	ALONE,  /**< the group has no other member */
+	SILENCE,
+	REPLIED,
+	REPEATED /**< since the last reply */
+};
 
 static cs_error_t send_request(coronet_group_t handle, const struct cn_durable_request *request)
 {
@@ -24,12 +31,27 @@ static cs_error_t send_request(coronet_group_t handle, const struct cn_durable_r
 	return cn_group_commit(group, cn_durable_request_encode(request, buf), CORONET_AGREED);
 }
 
+static bool is_report_of(const struct coronet_event *event, uint32_t id)
+{
+	struct cn_replica_report report;
+
+	/* A report from node 0 is only what the daemon remembers. */
+	return event->type == CN_GROUP_EVENT_KIND + CN_NATIVE_KIND_REPORT &&
+	       event->sender.node != 0 &&
+	       cn_replica_report_decode(event->data, event->len, &report) && report.id == id;
+}
+
 static void handle(
 	struct cn_replica_inquiry *inquiry, const struct coronet_event *event, enum echo *echo)
 {
-	if (event->type == CORONET_VIEW && *echo == SILENCE && event->view->n_members == 1) {
+	if (event->type == CORONET_VIEW && *echo == UNSENT && event->view->n_members == 1) {
 		*echo = ALONE;
 		inquiry->is_settled = true;
+	} else if (*echo == UNSENT &&
+		   (inquiry->addressee != 0 ? is_report_of(event, inquiry->addressee)
+					    : event->type == CORONET_VIEW)) {
+		*echo = SILENCE;
+		inquiry->deadline = cn_clock_now() + inquiry->args->timeout_ns;
 	} else if (event->type == CN_GROUP_EVENT_KIND + CN_DURABLE_KIND &&
 		   inquiry->take_reply(inquiry, event->data, event->len)) {
 		*echo = REPLIED;
@@ -41,12 +63,16 @@ static cs_error_t pursue(struct cn_replica_inquiry *inquiry, coronet_group_t gro
 	cn_ns send_at = 0;
 	cs_error_t err = CS_OK;
 
-	inquiry->deadline = cn_clock_now() + inquiry->args->timeout_ns;
+	inquiry->deadline =
+		cn_clock_now() + CN_MAX(inquiry->args->timeout_ns, CN_REPLICA_REPORT_STALE);
 	while (err == CS_OK && !inquiry->is_settled && cn_clock_now() < inquiry->deadline) {
 		struct coronet_event events[CN_REPLICA_CMD_EVENTS];
 		size_t n = 0;
 
-		if (cn_clock_now() >= send_at) {
+		/* A repetition just before the deadline would leave its outcome unknown. */
+		if (*echo != UNSENT && cn_clock_now() >= send_at &&
+			send_at + REPEAT_NS / 2 < inquiry->deadline) {
+			*echo = *echo == REPLIED ? REPEATED : *echo;
 			send_at = cn_clock_now() + REPEAT_NS;
 			err = send_request(group, &inquiry->request);
 		}
@@ -59,10 +85,39 @@ static cs_error_t pursue(struct cn_replica_inquiry *inquiry, coronet_group_t gro
 	return err;
 }
 
+/** Says why no reply has settled the request, and whether it can have an effect all the same. */
+static void explain(const struct cn_replica_inquiry *inquiry, enum echo echo)
+{
+	const char *name = inquiry->args->target;
+	const char *effect =
+		echo == UNSENT ? "nothing is changed" : "the request may still take effect";
+
+	if (echo == ALONE) {
+		(void)cn_replica_cmd_fail(
+			"%s: this group has no members; see coronet groups", name);
+	} else if (echo == REPEATED) {
+		(void)cn_replica_cmd_fail(
+			"%s: the replicas have stopped answering; %s", name, effect);
+	} else if (inquiry->addressee != 0) {
+		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it must run, with a "
+					  "later Coronet than 0.6.0; %s; see coronet groups",
+			name, inquiry->addressee, effect);
+	} else {
+		(void)cn_replica_cmd_fail("%s: no replica answers; they hang, %s, or have no "
+					  "directories; %s; see coronet groups",
+			name,
+			inquiry->request.change < CN_DURABLE_UPGRADE
+				? "lack a majority"
+				: "run Coronet 0.4.0 or earlier",
+			effect);
+	}
+}
+
 bool cn_replica_cmd_inquire(struct cn_replica_inquiry *inquiry)
 {
 	const char *name = inquiry->args->target;
-	enum echo echo = SILENCE;
+	const uint32_t reports = inquiry->addressee != 0 ? CN_GROUP_PROGRESS | CN_GROUP_REPORTS : 0;
+	enum echo echo = UNSENT;
 	coronet_group_t group;
 	cs_error_t err;
 
@@ -71,27 +126,15 @@ bool cn_replica_cmd_inquire(struct cn_replica_inquiry *inquiry)
 		return false;
 	}
 	/* This member gets all writes too, and must not slow them if it is stopped. */
-	err = cn_group_options(cn_group_get(group), CN_GROUP_NO_BACKPRESSURE);
+	err = cn_group_options(cn_group_get(group), CN_GROUP_NO_BACKPRESSURE | reports);
 	err = err != CS_OK ? err : pursue(inquiry, group, &echo);
 	(void)coronet_leave(group); /* the end of the process leaves too */
 	if (err != CS_OK) {
 		(void)cn_replica_cmd_fail("%s: the daemon is gone or too old (%s), and the change "
 					  "may or may not take effect; run the command again",
 			name, cs_strerror(err));
-	} else if (echo == ALONE) {
-		(void)cn_replica_cmd_fail(
-			"%s: this group has no members; see coronet groups", name);
-	} else if (echo == SILENCE && inquiry->request.change == CN_DURABLE_TRUST) {
-		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it must run, with a "
-					  "later Coronet than 0.6.0; see coronet groups",
-			name, inquiry->request.id);
-	} else if (echo == SILENCE) {
-		(void)cn_replica_cmd_fail("%s: no replica answers; they %s, or have no "
-					  "directories; see coronet groups",
-			name,
-			inquiry->request.change < CN_DURABLE_UPGRADE
-				? "lack a majority"
-				: "run Coronet 0.4.0 or earlier");
+	} else if (echo != REPLIED) {
+		explain(inquiry, echo);
 	}
-	return err == CS_OK && echo == REPLIED;
+	return err == CS_OK && (echo == REPLIED || echo == REPEATED);
 }

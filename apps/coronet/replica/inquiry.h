@@ -12,6 +12,11 @@
 struct cn_replica_inquiry {
 	const struct cn_replica_args *args;
 	struct cn_durable_request request; /**< gets its nonce at the start */
+	/**
+	 * If not 0, the request is sent only once the replica with this id is seen to run. One that
+	 * hangs would act on it after the command has failed.
+	 */
+	uint32_t addressee;
 	/** Reads any message, and may set the next two. @return whether it is a reply */
 	bool (*take_reply)(struct cn_replica_inquiry *inquiry, const void *data, size_t len);
 	bool is_settled;

@@ -98,7 +98,9 @@ static int recover(struct cn_offline *dir, uint32_t id)
 	for (uint32_t i = 0; i < plan.n_steps; i++) {
 		if (!cn_offline_execute(dir, &plan.steps[i])) {
 			return cn_replica_cmd_fail(
-				"%s; mend that, and run the command again", dir->text);
+				"%s; the directory may have left its old group already: mend that, "
+				"and run the command again before you start its replica",
+				dir->text);
 		}
 	}
 	(void)printf("Replica %" PRIu32
@@ -126,9 +128,13 @@ int cn_replica_cmd_recover(const struct cn_replica_args *args)
 	status = review(&dir, args, id);
 	cn_offline_close(&dir);
 	options.read_only = false;
-	if (status != CN_CMD_OK || !cn_replica_cmd_become_owner(args->target) ||
-		!cn_replica_cmd_open(args->target, options, &dir)) {
+	if (status != CN_CMD_OK || !cn_replica_cmd_become_owner(args->target)) {
 		return CN_CMD_FAILED;
+	}
+	if (!cn_replica_cmd_open(args->target, options, &dir)) {
+		return cn_replica_cmd_fail("%s is not recovered, but a failing disk may have "
+					   "marked it; mend that, and run the command again",
+			args->target);
 	}
 	status = dir.found.last.chain == shown.chain
 			 ? recover(&dir, id)

@@ -106,7 +106,8 @@ int cn_replica_cmd_retire(const struct cn_replica_args *args)
 			cs_strerror(err),
 			err == CS_ERR_ACCESS
 				? "; that needs quorum, and no member that runs Corosync"
-				: "; run coronet diagnose, and try again");
+				: "; it may be retired all the same: run coronet diagnose, and try "
+				  "again");
 	}
 	(void)printf(
 		"The group \"%s\" is retired on all nodes. Its directories are untouched.\n", name);

@@ -21,14 +21,16 @@ int cn_replica_cmd_trust(const struct cn_replica_args *args)
 {
 	struct cn_replica_inquiry inquiry = {.args = args,
 		.request = {.change = CN_DURABLE_TRUST, .id = args->id},
+		.addressee = args->id,
 		.take_reply = take_reply};
 
 	if (!cn_replica_cmd_inquire(&inquiry)) {
 		return CN_CMD_FAILED;
 	}
 	if (!inquiry.is_settled) {
-		return cn_replica_cmd_fail("%s: replica %" PRIu32 " has not stored this yet, so a "
-					   "restart would undo it; see coronet groups for its disk",
+		return cn_replica_cmd_fail("%s: replica %" PRIu32
+					   " is trusted, but has not stored this yet, so a "
+					   "restart may undo it; see coronet groups for its disk",
 			args->target, args->id);
 	}
 	(void)printf("Replica %" PRIu32 " of %s is trusted with the state that it has.\n", args->id,

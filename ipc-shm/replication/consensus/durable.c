@@ -279,8 +279,9 @@ void cn_durable_message(
 		cn_durable_on_check(d, &m);
 	} else if (m.header.kind == CN_DURABLE_VERDICTS) {
 		cn_durable_on_verdicts(d, &m);
-	} else if (m.header.kind != CN_DURABLE_DIGEST &&
-		   m.header.kind != CN_DURABLE_UPGRADE_REPLY) {
+	} else if (m.header.kind == CN_DURABLE_UPGRADE_REPLY) {
+		cn_durable_on_trust_reply(d, &m);
+	} else if (m.header.kind != CN_DURABLE_DIGEST) {
 		on_replica_message(d, sender, &m);
 	}
 }

@@ -156,12 +156,33 @@ static void update_doubts(struct cn_durable *d)
  */
 void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *request)
 {
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		if (d->group.peers[i].id == request->id) {
+			d->group.peers[i].trust_nonce = request->nonce;
+		}
+	}
+	if (request->id != d->log.state.replica) {
+		return;
+	}
 	cn_durable_note_equal(d, request->id);
-	if (request->id == d->log.state.replica &&
-		cn_version_request_renew(&d->fitness.trust, request->nonce)) {
+	if (cn_version_request_renew(&d->fitness.trust, request->nonce)) {
 		cn_spans_end_run(d);
 		d->spans.outvoted = CN_OUTVOTED_NEVER;
 		d->log.state.differs = 0;
+	}
+}
+
+/**
+ * The peers forget a verdict only when its replica answers the request. Otherwise a command that
+ * fails, because that replica is stopped, would let it serve a wrong state at its next start.
+ */
+void cn_durable_on_trust_reply(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	struct cn_durable_peer *p = cn_durable_peer(d, m->header.incarnation);
+
+	if (p != NULL && p->trust_nonce != 0 && p->trust_nonce == m->upgrade_reply.nonce) {
+		p->trust_nonce = 0;
+		cn_durable_note_equal(d, p->id);
 	}
 }
 

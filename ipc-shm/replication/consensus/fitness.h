@@ -27,8 +27,11 @@ uint32_t cn_durable_wrong_states(const struct cn_durable *d);
  */
 void cn_durable_fitness_start(struct cn_durable *d);
 
-/** Forgets what was found against the replica that the request names. @role owner */
+/** Forgets what was found against this replica, if the request names it. @role owner */
 void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *request);
+
+/** Forgets the verdict on a peer, if its UPGRADE_REPLY answers such a request. @role owner */
+void cn_durable_on_trust_reply(struct cn_durable *d, const struct cn_durable_msg *m);
 
 /** Judges this replica. @role owner */
 void cn_durable_fitness_tick(struct cn_durable *d);

@@ -29,6 +29,7 @@ struct cn_durable_peer {
 	bool has_upgrades;  /**< likewise */
 	bool has_fitness;   /**< likewise */
 	struct cn_durable_record record;
+	uint64_t trust_nonce; /**< of a request to trust it that it has yet to answer; or 0 */
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;
 	struct cn_durable_pull pull;

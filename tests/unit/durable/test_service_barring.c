@@ -333,14 +333,22 @@ static void replies_need_not_be_compared(void **state)
 
 /* `coronet replica trust`. */
 
-static void trust(const struct cn_bed_replica *r)
+/** @return the request's nonce */
+static uint64_t request_trust(const struct cn_bed_replica *r)
 {
 	const struct cn_durable_request request = {CN_DURABLE_TRUST, r->config.id, ++bed.n_starts};
 	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
 
 	cn_bed_inject(buf, cn_durable_request_encode(&request, buf));
 	cn_bed_serve(COMPARED);
-	assert_int_equal(bed.upgrade_replies[r - bed.replicas].nonce, request.nonce);
+	return request.nonce;
+}
+
+static void trust(const struct cn_bed_replica *r)
+{
+	const uint64_t nonce = request_trust(r);
+
+	assert_int_equal(bed.upgrade_replies[r - bed.replicas].nonce, nonce);
 	assert_int_equal(bed.upgrade_replies[r - bed.replicas].outcome, CN_UPGRADE_DONE);
 	assert_int_equal(r->d->log.stored.differs, 0);
 }
@@ -371,6 +379,20 @@ static void trust_ends_a_checks_finding_at_the_peers(void **state)
 	restart(c);
 	assert_reason(c, NONE);
 	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 0);
+}
+
+static void trust_that_is_not_answered_changes_nothing(void **state)
+{
+	(void)state;
+	begin_service();
+	tell(c, CN_DIFFERENCE_ODD);
+	c->hangs = true;
+	(void)request_trust(c);
+	cn_bed_stop(c);
+	c->hangs = false;
+	(void)request_trust(c);
+	restart(c);
+	assert_reason(c, DIFFERS);
 }
 
 /** A is emptied and B is gone, so C has the only state. */
@@ -410,6 +432,7 @@ int main(int argc, char **argv)
 		PLAY(replies_need_not_be_compared),
 		PLAY(trust_lasts_until_the_next_difference),
 		PLAY(trust_ends_a_checks_finding_at_the_peers),
+		PLAY(trust_that_is_not_answered_changes_nothing),
 		PLAY(trust_frees_the_last_state),
 	};
 

@@ -23,6 +23,7 @@ static int pid_fd = -1;
 /** The second pid file, while its lock is held. */
 static const char *second_path;
 static int second_fd = -1;
+static bool found_stale_pid;
 
 /** The parent's end: waits for the child's word, or for its death. */
 static _Noreturn void wait_for_child(int fd, pid_t child)
@@ -76,6 +77,7 @@ static int to_background(void)
 static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf, size_t errlen)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	struct stat st;
 	char text[32];
 	int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
 	int rc;
@@ -90,6 +92,7 @@ static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf
 			errbuf, errlen, "pid file %s is locked: another coronetd is running", path);
 		return CN_EXIT_LOCKED;
 	}
+	found_stale_pid |= fstat(*fd, &st) == 0 && st.st_size != 0;
 	rc = ftruncate(*fd, 0) != 0 ? -errno : cn_durable_file_write_all(*fd, text, (size_t)n);
 	if (cn_durable_file_is_full(rc)) { /* the lock is what keeps a second daemon out */
 		(void)fprintf(stderr, "coronetd: warning: pid file %s stays empty: %s. %s\n", path,
@@ -121,6 +124,11 @@ enum cn_exit_status cn_daemonize_second_pid_file(const char *path, char *errbuf,
 
 	second_path = status == CN_EXIT_OK ? path : NULL;
 	return status;
+}
+
+bool cn_daemonize_follows_crash(void)
+{
+	return found_stale_pid;
 }
 
 void cn_daemonize_ready(void)

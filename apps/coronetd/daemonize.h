@@ -31,6 +31,9 @@ enum cn_exit_status cn_daemonize(
  */
 enum cn_exit_status cn_daemonize_second_pid_file(const char *path, char *errbuf, size_t errlen);
 
+/** @return true if the previous daemon has left its pid in one of these files. @role any */
+bool cn_daemonize_follows_crash(void);
+
 /** Tells the waiting parent that the daemon runs, so that it exits. No effect in the foreground.
  * @role any */
 void cn_daemonize_ready(void);

@@ -202,6 +202,7 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		if (d->is_corosync) {
 			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Initializing transport.");
 		}
+		cc.follows_crash = cn_daemonize_follows_crash();
 		status = cn_control_open(&cc, &control, errbuf, errlen);
 	}
 	if (status == CN_EXIT_OK) {

@@ -35,6 +35,7 @@ struct cn_control_conf {
 	const char *engine_dir;
 	const char *version;                  /**< text for the status page */
 	bool exact_bind;                      /**< the local node was named */
+	bool follows_crash;                   /**< the previous daemon did not stop in order */
 	const struct cn_control_guest *guest; /**< NULL: the process is the daemon */
 };
 

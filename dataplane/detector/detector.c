@@ -119,7 +119,7 @@ struct cn_detector *cn_detector_init(
 	d->node[0].chosen = true;
 	d->node[0].head.nodeid = conf->me;
 	d->node[0].head.incarnation = conf->incarnation;
-	d->rejoin.awaited = cn_detector_is_patient(d);
+	d->rejoin.awaited = cn_detector_is_patient(d) && cn_rejoin_delay(d) != 0;
 	cn_detector_reconf(d, conf);
 	return d;
 }

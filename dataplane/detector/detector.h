@@ -44,7 +44,9 @@ struct cn_detector_conf {
 	cn_ns patience_ns;    /**< a silent member is kept so long; 0: the next, unannounced */
 	cn_ns short_patience_ns; /**< the same beside a node that announces no patience */
 	cn_ns token_ns;          /**< a longer pause ends our ring; the unit of the hold-down */
-	cn_ns link_delay_ns;     /**< Corosync's links take so long to come up */
+	cn_ns link_delay_ns;     /**< the least time until a member that has failed is back */
+	cn_ns start_delay_ns;    /**< Corosync's links take so long to come up; 0 without knet */
+	bool follows_crash;      /**< the previous daemon on this host did not stop in order */
 	bool multicast;    /**< the ring needs multicast, so a node must be heard that way too */
 	bool counts_votes; /**< a ring keeps outsiders away only while it has quorum */
 	uint8_t watch;     /**< enum cn_watch_flag, of this node's watcher */

@@ -518,6 +518,7 @@ enum cn_exit_status cn_planes_open(
 	fill_totem(p);
 	cn_detector_setup_start(
 		p->conf, conf->keys, p->caps.multicast && !p->caps.falls_back, &p->detector);
+	p->detector.follows_crash = conf->follows_crash;
 	if (p->detector.incarnation != 0 && conf->watched) {
 		p->detector.watch =
 			CN_WATCH_SENDS_PROBES | (kernel_reaches_peers(p) ? CN_WATCH_USES_LINKS : 0);

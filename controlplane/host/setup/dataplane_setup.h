@@ -65,6 +65,7 @@ struct cn_planes_conf {
 	const struct cn_conf *conf; /**< outlives the planes */
 	const char *engine_dir;     /**< directory of engine modules */
 	bool exact_bind;    /**< the local node was named: bind its address, several on one host */
+	bool follows_crash; /**< the previous daemon did not stop in order */
 	bool embedded;      /**< the application runs the poll core: start no thread */
 	bool watched;       /**< a watcher is started to report a crash */
 	bool realtime;      /**< run the poll thread as real-time, below the control thread */

@@ -82,6 +82,7 @@ void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_con
 	dc->patience_ns = CN_MS(conf->detector.patience_ms);
 	dc->token_ns = CN_MS(conf->detector.token_ms);
 	dc->link_delay_ns = link_delay(conf);
+	dc->start_delay_ns = cn_ns_min(CN_MS(pings_ms(conf)), dc->link_delay_ns);
 	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;
 	dc->config_version = conf->totem.has_config_version ? conf->totem.config_version : 0;
 	_Static_assert(sizeof dc->digest == sizeof conf->detector.digest, "one for each group");

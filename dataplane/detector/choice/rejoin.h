@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A patient daemon that starts stays in a ring of its own for the link delay, as Corosync does
- * until its knet links are up. It cannot know whether it has restarted, so each start counts.
+ * The time for which a patient daemon that starts stays in a ring of its own.
  *
- * Pacemaker needs that time. Its daemons take up to two seconds to notice the new daemon and to
- * join their groups again. If the ring merged before that, the DC would find a member without a
- * controller, and fence it. A node that was dropped, and returned sooner, could content its sbd
- * while it is being fenced.
+ * After a crash that is the link delay. Pacemaker's daemons take up to two seconds to notice the
+ * new daemon and to join their groups again. If the ring merged before that, the DC would find a
+ * member without a controller, and fence it. The evidence of a crash is a stale pid file, or, since
+ * that file can be lost, a peer that still waits for the predecessor.
+ *
+ * Otherwise it is the start delay, which Corosync's knet links need to come up. A node that was
+ * dropped, and returned sooner than on Corosync, could content its sbd while it is being fenced.
+ * One that returned later could still be missing when a rolling restart stops the next node.
  */
 #ifndef CN_REJOIN_H
 #define CN_REJOIN_H
@@ -21,13 +24,17 @@ struct cn_detector;
 struct cn_rejoin {
 	uint64_t ring_seq; /**< of the peers' ring that has this daemon's predecessor; 0: none */
 	cn_ns started_at;
-	bool awaited;  /**< this node proposes only itself; once false, it stays so */
-	bool expected; /**< peers still have that ring */
-	bool is_new;   /**< it is awaited, or has been alone and suspended ever since */
+	bool is_mistaken; /**< a peer has taken this daemon for its predecessor */
+	bool awaited;     /**< this node proposes only itself */
+	bool expected;    /**< peers still have that ring */
+	bool is_new;      /**< it is awaited, or has been alone and suspended ever since */
 };
 
 /** The first heartbeat that this daemon has had from a node is in the matrix. @role owner */
-void cn_rejoin_note(struct cn_detector *d, uint32_t idx);
+void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now);
+
+/** @return for how long this daemon stays alone, if it is patient. @role owner */
+cn_ns cn_rejoin_delay(const struct cn_detector *d);
 
 /** Updates d->rejoin, before the choice. O(n). @role owner */
 void cn_rejoin_judge(struct cn_detector *d, cn_ns now);

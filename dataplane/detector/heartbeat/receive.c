@@ -101,7 +101,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	node->has_crashed = false;
 	node->restarted_at = 0;
 	if (is_first) {
-		cn_rejoin_note(d, idx);
+		cn_rejoin_note(d, idx, now);
 	}
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
 		node->quorate_seq = m->head.ring.seq;

@@ -411,6 +411,7 @@ static void draw_patience(struct cn_untidy *u, uint64_t seed, struct cn_sim_opti
 		o->release_040 = cn_rng_below(&rng, 1ul << o->n_nodes) &
 				 cn_rng_below(&rng, 1ul << o->n_nodes);
 	}
+	o->starts_at_once = o->knet == NULL && cn_rng_chance(&rng, CN_PPM * 2 / 3);
 	u->marks[(o->impatient | o->release_040) != 0 ? CN_SEEN_MIXED : CN_SEEN_PATIENT]++;
 }
 

@@ -28,8 +28,8 @@
  *   Q9  on a node that is held down dlm joins no group, and others wait for seconds; in one play
  *   Q10 an outage and its end are reported as no split brain
  *   Q11 a crashed daemon that returns within Corosync's patience is in every ring of the others,
- *       and they take it in, also after a later return, no sooner than
- *       Corosync's links could be up
+ *       and they take it in no sooner than Pacemaker could be back; after a later return, no
+ *       sooner than Corosync's links could be up
  *
  * No node can know which paths are sound while faults of several nodes overlap. In such random runs
  * the cases of Q2 and Q6 are counted, and their rate has a ceiling.

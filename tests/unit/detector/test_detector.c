@@ -584,7 +584,7 @@ static bool newcomer_accepts(uint16_t flags, uint32_t choice_votes, bool reports
 	start(1, 3);
 	conf = node[1]->conf;
 	conf.patience_ns = CN_MS(6900);
-	conf.link_delay_ns = CN_MS(2500);
+	conf.link_delay_ns = conf.start_delay_ns = CN_MS(2500);
 	cn_detector_init(memset(node[1], 0, cn_detector_size()), &conf, send_packet, &ids[0]);
 	cn_detector_nodes(node[1], ids, 3);
 	m = (struct cn_heartbeat){.head = {.nodeid = 2,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * From a configuration file to the failure detector's link delay.
+ * From a configuration file to the failure detector's link delay and start delay.
  */
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/host/setup/detector_setup.h"
@@ -24,7 +24,7 @@
 	"interface {\nlinknumber: " #link "\nknet_ping_interval: " #interval \
 	"\nknet_pong_count: " #count "\n}\n"
 
-static uint64_t delay_ms(const char *totem, const char *nodes)
+static struct cn_detector_conf settings(const char *totem, const char *nodes)
 {
 	struct cn_detector_conf dc = {.incarnation = 1};
 	struct cn_conf_diags d = {0};
@@ -44,7 +44,22 @@ static uint64_t delay_ms(const char *totem, const char *nodes)
 	cn_conf_fini(&conf);
 	cn_conf_tree_fini(&t);
 	cn_conf_diag_fini(&d);
-	return dc.link_delay_ns / CN_MS(1);
+	return dc;
+}
+
+static uint64_t delay_ms(const char *totem, const char *nodes)
+{
+	return settings(totem, nodes).link_delay_ns / CN_MS(1);
+}
+
+static void start_delay__any_transport__is_no_longer_than_its_pings(void **state)
+{
+	(void)state;
+	assert_int_equal(settings("", THREE).start_delay_ns, CN_MS(2736));
+	assert_int_equal(settings(PINGS(0, 200, 2), TWO).start_delay_ns, CN_MS(600));
+	assert_int_equal(settings("token: 30000\n", TWO).start_delay_ns, CN_SEC(10));
+	assert_int_equal(settings("transport: udpu\n", THREE).start_delay_ns, 0);
+	assert_int_equal(settings("transport: udp\n", THREE).start_delay_ns, 0);
 }
 
 static void link_delay__knet__follows_the_pings_of_the_first_link_to_come_up(void **state)
@@ -79,6 +94,7 @@ static void link_delay__short_timeouts__ends_before_corosync_gives_up(void **sta
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(start_delay__any_transport__is_no_longer_than_its_pings),
 		cmocka_unit_test(link_delay__knet__follows_the_pings_of_the_first_link_to_come_up),
 		cmocka_unit_test(link_delay__quick_or_no_pings__leaves_pacemaker_its_time),
 		cmocka_unit_test(link_delay__long_token__ends_before_pacemaker_elects),

@@ -144,6 +144,41 @@ static void play_clean_restart(struct cn_untidy *u)
 	expect_slow_return(u);
 }
 
+/** Each node but the first is stopped an interval after the one before it has started again. */
+static void play_rolling_restart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = 1u << NODE_1;
+	for (uint32_t idx = NODE_2; idx < o->n_nodes; idx++) {
+		cn_untidy_stop(u, idx, o->interval);
+		pass(u, 2 * o->interval);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
+/** Node 3 is stopped while node 2 stays alone after a crash. Node 1 waits for node 2's vote. */
+static void play_stop_beside_restart(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = 1u << NODE_1;
+	for (uint32_t turn = 0; turn < 4; turn++) {
+		cn_untidy_kill(u, NODE_2, o->interval);
+		pass(u, o->interval * (3 + 2 * turn) / 2);
+		cn_untidy_stop(u, NODE_3, turn % 2 == 0 ? o->interval : o->silence);
+		pass(u, 2 * o->silence);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
+static void without_knet(struct cn_sim_options *o)
+{
+	patient(o);
+	o->knet = NULL;
+	o->starts_at_once = true;
+}
+
 /** While a new daemon is alone, only dlm waits with its joins. Pacemaker must be back by then. */
 static void play_joins_after_restart(struct cn_untidy *u)
 {
@@ -404,6 +439,16 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(lost_storage_held_down, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(reinstalled, 3, CN_UNTIDY_MAJORITY, last_is_corosync),
 	CN_PLAY(restarts, 2, CN_UNTIDY_DEVICE, patient),
+	CN_PLAY(rolling_restart, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(stop_beside_restart, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(restarts, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(restarts, 2, CN_UNTIDY_DEVICE, without_knet),
+	CN_PLAY(two_restarts, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(restart_beside_crash, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(joins_after_restart, 3, CN_UNTIDY_MAJORITY, without_knet),
+	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TWO_NODE, without_knet),
+	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TIE_HIGHEST, without_knet),
+	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, without_knet),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

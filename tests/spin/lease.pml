@@ -16,6 +16,7 @@
  *   OUTSIDER  the grantor is no member of the old ring, or has given way
  *   MIXED     a node with a shorter patience may be proposed, or join the ring of the two
  *   OLD       the grantor is of release 0.5.0, and a third member may stop hearing the holder
+ *   MERGES    the holder is patient, and the grantor may install a ring with it again
  *
  * The one assertion: the holder reports quorum only within BOUND of running time since the grantor's.
  */
@@ -51,6 +52,8 @@
 #define LOST_CLAIM       11
 #define MEMBERS_ONLY     12
 #define SHORT_GRANT      13
+#define MERGE_GRACE      14
+#define MERGED_RING      15
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -62,7 +65,7 @@
 
 /* A node's stance on the other: it has decided on a ring without that one, is undecided and hears
  * but does not accept it, or chooses it. */
-mtype = { DROPS, HEARS, CHOOSES, SHARED, MINORITY, FORMING, QUORUM };
+mtype = { DROPS, HEARS, CHOOSES, SHARED, MINORITY, FORMING, QUORUM, MERGED };
 
 /* The grantor. */
 mtype g_stance = CHOOSES, g_knows = CHOOSES; /* its own, and the holder's last that arrived */
@@ -74,12 +77,14 @@ bool g_proposes_short, has_short_member;
 /* The grantor's heartbeat that is under way. */
 mtype m_stance; /* 0: there is none */
 bool m_agreed, m_renews, m_late, m_queued;
+bool m_outvotes, m_merged; /* it names a later quorum; it names the merged ring */
 
 /* The holder. */
 mtype h_stance = CHOOSES;
 bool h_counted = true; /* the grantor's last heartbeat counted on the holder */
 byte held = TIMEOUT - 1, unsent, unbacked;
 bool waived, waiver_fresh, waiver_seen, paused;
+byte merging; /* ticks until the grace period begins */
 
 /* The third member: 0 while it hears the holder, then 1 plus the ticks since. Its last heartbeat
  * renews as late as FRESHNESS allows, which gives the longest lease. */
@@ -134,7 +139,11 @@ inline grantor_sends()
 	m_stance = g_stance;
 	m_agreed = g_stance == CHOOSES && g_knows == CHOOSES;
 	m_renews = (unheard <= INTERVAL + 1 || !RULE(FRESHNESS)) &&
-		   (ring != QUORUM || !RULE(OUTVOTING))
+		   (!outvoted || !RULE(OUTVOTING));
+#ifdef MERGES
+	m_outvotes = outvoted;
+	m_merged = ring == MERGED
+#endif
 }
 
 /* update_hold() */
@@ -167,9 +176,25 @@ inline holder_renews()
 #endif
 }
 
+/* allow_merge(). At the instant of the grantor's quorum, other nodes may still back the holder. */
+inline holder_allows_merge()
+{
+	if
+	:: m_outvotes && (m_merged || (merging > 0 && !RULE(MERGED_RING))) ->
+		merging = INTERVAL;
+		unbacked = 0
+	:: m_outvotes && !m_merged && merging == 0 && unbacked == 0 && (IS_BACKED || overlap == 0) ->
+		merging = (RULE(MERGE_GRACE) -> MIN(held, INTERVAL) : INTERVAL)
+	:: else
+	fi;
+	held = (m_outvotes && !m_merged -> 0 : held);
+	m_outvotes = 0; m_merged = 0
+}
+
 /* cn_lease_renew() */
 inline holder_receives()
 {
+	holder_allows_merge();
 	h_counted = m_stance != DROPS;
 	if
 	:: m_renews ->
@@ -193,13 +218,14 @@ inline holder_resumes()
 	paused = false
 }
 
-/* Until the grantor has its quorum, other nodes may back the holder. */
+/* Until the grantor has its quorum, other nodes may back the holder. While the grantor has the
+ * merged ring it forms no other quorum, so the bound begins again when it leaves that ring. */
 inline tick(pauses)
 {
 	if
 	:: outvoted && !paused ->
-		unbacked = (IS_BACKED -> 0 : MIN(unbacked + 1, GRACE));
-		overlap = MIN(overlap + 1, LONG_BOUND + 1);
+		unbacked = (IS_BACKED || merging > 0 -> 0 : MIN(unbacked + 1, GRACE));
+		overlap = (ring == MERGED -> 0 : MIN(overlap + 1, LONG_BOUND + 1));
 		assert(overlap <= BOUND)
 	:: else
 	fi;
@@ -208,6 +234,7 @@ inline tick(pauses)
 	paused = paused || pauses;
 	excepted = excepted || paused;
 	granted = LESS(granted);
+	merging = LESS(merging);
 	unheard = MIN(unheard + 1, TIMEOUT);
 	third = (third == 0 -> 0 : MIN(third + 1, OUTLASTED));
 	unsent = MIN(unsent + 1, INTERVAL);
@@ -268,6 +295,15 @@ end:	do
 #endif
 #ifdef OLD
 	:: d_step { third == 0 -> third = 1 }
+#endif
+#ifdef MERGES
+	:: d_step { /* both have agreed on that ring, and its votes are never counted */
+		ring == QUORUM && !paused && unheard == 0 &&
+		g_stance == CHOOSES && g_knows == CHOOSES && h_stance == CHOOSES ->
+		ring = MERGED;
+		overlap = 0;
+		excepted = excepted && (held > 0 || m_stance != 0)
+	   }
 #endif
 #ifdef SLOW
 	:: d_step {

@@ -18,7 +18,7 @@ RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "RUNNING_TIME": "PAUS
          "SHORTENING": "MIXED", "MEMBERS_ONLY": "MIXED",
          "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
          "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER",
-         "SHORT_GRANT": "OLD"}
+         "SHORT_GRANT": "OLD", "MERGE_GRACE": "MERGES", "MERGED_RING": "MERGES"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
 # Each rule is removed in turn, and the same faults are safe with it.
@@ -28,6 +28,7 @@ SHORT_CASES = [*(("lease", faults, None) for faults in sorted(set(RULES.values()
 CASES = [*SHORT_CASES,
          *(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)
            for grantor in ("ALONE", "OUTSIDER")),
+         ("lease", "MERGES RESTARTS SLOW PAUSES", None),
          ("lease", "OLD RESTARTS SLOW", None),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]

@@ -118,9 +118,10 @@ static void end_paused_leases(struct cn_detector *d, cn_ns now)
 }
 
 /**
- * A patient ring takes a node back as soon as it wakes. On busy hosts the grace period is too short
- * for that merge, and a node that withdrew in the middle of it would be dropped and held down. So
- * the grace period begins later, by as much as the bound on two quorums allows.
+ * MERGE_GRACE. A patient ring takes a node back as soon as it wakes. On busy hosts the grace period
+ * is too short for that merge, and a node that withdrew in the middle of it would be dropped and
+ * held down. So the grace period begins up to an interval later, but no later than the lease would
+ * have ended. Otherwise that interval would add to the bound on two quorums.
  *
  * @param limit the latest time for that
  */
@@ -131,8 +132,11 @@ static void allow_merge(struct cn_detector *d, cn_ns limit, cn_ns now)
 	}
 }
 
-/** A grantor renews nothing until we have counted the votes of the ring that has merged us. While
- * it has that ring it forms no other quorum, so each of its heartbeats allows more time. */
+/**
+ * MERGED_RING. A grantor renews nothing until we have counted the votes of the ring that has merged
+ * us. While it has that ring it forms no other quorum, so each heartbeat from that ring allows more
+ * time. If its other heartbeats did so too, we would keep our quorum beside its own without end.
+ */
 static bool has_merged_us(const struct cn_detector *d, uint32_t idx)
 {
 	return !cn_detector_is_counted(d) && d->standing == CN_STANDING_UNBACKED &&

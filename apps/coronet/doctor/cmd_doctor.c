@@ -11,6 +11,7 @@
 #include "apps/coronet/doctor/doctor_patience.h"
 #include "apps/coronet/doctor/doctor_process.h"
 #include "apps/coronet/doctor/doctor_rdma.h"
+#include "apps/coronet/doctor/doctor_stall.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
@@ -152,6 +153,7 @@ static int run(const char *path, uint32_t nodeid)
 		conf_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
 		conf_ok &= cn_doctor_frames(&l.conf, stdout) == 0;
 		conf_ok &= cn_doctor_patience(&l.conf, "", stdout) == 0;
+		conf_ok &= cn_doctor_stall(&l.conf, "", stdout) == 0;
 		status = examine(&l.conf) == CN_CMD_OK && conf_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&l.diags, err);

@@ -18,6 +18,9 @@ test('apps_fold', executable('test_fold', 'test_fold.c', coronet_pages, coronet_
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_coronet_args, dep_ipc_proto,
     dep_dpdk_net, dep_preflight, dep_xdp_interface]), suite: 'unit')
+test('apps_doctor_stall', executable('test_doctor_stall', 'test_doctor_stall.c', coronet_doctor,
+  dependencies: [dep_unit, dep_ipc_proto, dep_dpdk_net, dep_preflight, dep_xdp_interface,
+    dep_coronet_args, dep_config, dep_fake_host]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')
 mirror_wrap = []

@@ -199,6 +199,22 @@ static bool give_up(struct cn_memb *m, const struct cn_proc_set *nodes)
 	return news;
 }
 
+/**
+ * Answers a JOIN that marks us failed. Its sender forms another ring, so we learn no further ids
+ * from it. One of them may be a dead host's. We would wait a consensus timeout for that host, and
+ * then teach its id to the ring that has just dropped it, which would teach it to us again.
+ *
+ * @return true if our lists have changed
+ * @source a rule of our own (docs/internals/protocol.md)
+ */
+static bool give_up_accuser(struct cn_memb *m, uint32_t from)
+{
+	const struct cn_proc_set sender = {.n = 1, .id = {from}};
+	bool news = cn_proc_set_merge(&m->proc, &sender, m->conf.totem.me);
+
+	return cn_proc_set_add(&m->failed, from) || news;
+}
+
 /*
  * Takes up what a JOIN says; true if that is news. Lists that are full drop their highest numbers
  * (more names than a ring has room for are not all of nodes): if the JOIN were not heard instead,
@@ -207,11 +223,13 @@ static bool give_up(struct cn_memb *m, const struct cn_proc_set *nodes)
  */
 static bool take_lists(struct cn_memb *m, uint32_t from)
 {
-	bool news = cn_proc_set_merge(&m->proc, &m->in.proc, m->conf.totem.me);
+	bool news;
 
 	if (cn_proc_set_has(&m->in.failed, m->conf.totem.me)) {
-		news = cn_proc_set_add(&m->failed, from) || news;
-	} else if (cn_proc_set_has(&m->memb, from)) {
+		return give_up_accuser(m, from);
+	}
+	news = cn_proc_set_merge(&m->proc, &m->in.proc, m->conf.totem.me);
+	if (cn_proc_set_has(&m->memb, from)) {
 		news = give_up(m, &m->in.failed) || news;
 	}
 	return news;

@@ -113,6 +113,24 @@ static bool weigh_join(struct cn_memb *m)
 	return is_believed;
 }
 
+/** A node that a larger ring has marked failed, as after its leave, waits until that ring has
+ * formed. If it gave those nodes up in return, the detector would end each of its rings to try them
+ * again. */
+static bool awaits_senders_ring(const struct cn_memb *m)
+{
+	struct cn_proc_set theirs;
+	struct cn_proc_set outsiders;
+
+	if (!cn_proc_set_has(&m->in.failed, m->conf.totem.me) ||
+		cn_proc_set_has(&m->memb, m->in.join.system_from) ||
+		cn_proc_set_within(&m->chosen, &m->memb)) {
+		return false;
+	}
+	cn_proc_set_minus(&theirs, &m->in.proc, &m->in.failed);
+	cn_proc_set_minus(&outsiders, &theirs, &m->memb);
+	return outsiders.n > m->memb.n;
+}
+
 bool cn_proposed_takes_join(struct cn_memb *m)
 {
 	const struct cn_join *j = &m->in.join;
@@ -128,7 +146,7 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 		m->by_proposal = false;
 	}
 	if (!m->by_proposal) {
-		return true;
+		return !awaits_senders_ring(m);
 	}
 	theirs = m->in.proc;
 	/* A leave does not list its sender. */

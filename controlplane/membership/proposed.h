@@ -32,7 +32,8 @@ void cn_proposed_on_merge(struct cn_memb *m);
  * Decides whether the lists of the checked JOIN count. One from a node that gathers in the
  * ordinary way makes us do so too.
  *
- * @return false if they do not: its sender is not chosen, or has another proposal
+ * @return false if they do not: its sender is not chosen, has another proposal, or is about to
+ *         form a larger ring without this node
  * @role control
  */
 bool cn_proposed_takes_join(struct cn_memb *m);

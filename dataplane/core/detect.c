@@ -132,14 +132,18 @@ struct cn_frame *cn_detect_reassemble(struct cn_core *c, struct cn_frame *segmen
 	return f;
 }
 
-static void pass_failed_list(struct cn_core *c, const struct cn_frame *f)
+static void pass_join_lists(struct cn_core *c, const struct cn_frame *f)
 {
 	uint32_t len = CN_MIN(f->total, (uint32_t)sizeof c->commit_bytes);
 	struct cn_join j;
 
 	cn_frame_copy(f, 0, c->commit_bytes, len);
-	if (cn_wire_join_decode(c->commit_bytes, len, &j) == CN_OK) {
-		cn_detector_on_failed_list(c->detector, j.nodeid, j.failed, j.n_failed, c->now);
+	if (cn_wire_join_decode(c->commit_bytes, len, &j) != CN_OK) {
+		return;
+	}
+	cn_detector_on_failed_list(c->detector, j.nodeid, j.failed, j.n_failed, c->now);
+	if (j.nodeid == c->conf.detector.me) {
+		cn_detector_on_own_join(c->detector, j.proc, j.n_proc);
 	}
 }
 
@@ -161,7 +165,7 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 		return true;
 	}
 	if (h.type == CN_WIRE_JOIN && h.nodeid != c->conf.detector.me) {
-		pass_failed_list(c, f);
+		pass_join_lists(c, f);
 	}
 	if (h.type == CN_WIRE_JOIN || h.type == CN_WIRE_MERGE_DETECT) {
 		return cn_detector_on_membership(c->detector, h.nodeid,
@@ -268,6 +272,6 @@ void cn_detect_sending(struct cn_core *c, struct cn_frame *f)
 		   cn_wire_header_decode(f->data, f->len, &h) == CN_OK && h.nodeid == 0) {
 		cn_detector_leave(c->detector);
 	} else if (type_of(f) == CN_WIRE_JOIN) {
-		pass_failed_list(c, f);
+		pass_join_lists(c, f);
 	}
 }

@@ -138,6 +138,9 @@ void cn_detector_resign(struct cn_detector *d, cn_ns now);
 void cn_detector_on_failed_list(
 	struct cn_detector *d, uint32_t from, const uint32_t *nodes, uint32_t n, cn_ns now);
 
+/** This node sends a JOIN that proposes these members. nodes: [n] @role owner */
+void cn_detector_on_own_join(struct cn_detector *d, const uint32_t *nodes, uint32_t n);
+
 /** Says whether the ring has quorum, and which others would. rule: copied @role owner */
 void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
 

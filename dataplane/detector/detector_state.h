@@ -68,6 +68,7 @@ struct cn_detector_node {
 	bool chosen;             /**< in our proposal */
 	bool tried;              /**< membership tries to form a ring with it */
 	bool has_crashed;        /**< by a notice, which only explains its silence; see ending.h */
+	bool has_arrived;        /**< its daemon has been counted in a batch; see arrivals.h */
 	bool awaits_answer;      /**< it may have missed our last heartbeat */
 	uint16_t n_watch_probes; /**< from its watcher; only reported, and wraps */
 	struct cn_loss loss;

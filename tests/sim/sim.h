@@ -90,6 +90,7 @@ struct cn_sim_options {
 	uint64_t release_040; /**< by index: nodes that announce no patience, and know no rivals */
 	cn_ns interval;       /**< between heartbeats; 0: a tenth of `silence` */
 	bool starts_at_once;  /**< no start delay, as on all transports but knet */
+	bool has_stale_pids;  /**< a daemon that starts knows that its predecessor has crashed */
 	bool counts_votes;    /**< a ring has quorum if it is a majority */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;

@@ -6,13 +6,24 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/scale.h"
 
 /** A batch closes so many heartbeat intervals after its last daemon, or after its first. */
 #define QUIET_INTERVALS 3u
 #define MOST_INTERVALS  30u
 
-void cn_arrivals_note(struct cn_detector *d, cn_ns now)
+/** A daemon accepts nobody during its start delay (rejoin.h), and ours merges with nobody. If a
+ * batch counted from the first heartbeats, it would close before any of its daemons could join. */
+static bool can_join(const struct cn_detector *d, uint32_t idx)
+{
+	if (cn_detector_is_patient(d) && cn_rejoin_delay(d) != 0) {
+		return !d->rejoin.awaited && cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED);
+	}
+	return d->node[idx].head.incarnation != 0;
+}
+
+static void extend_batch(struct cn_detector *d, cn_ns now)
 {
 	struct cn_arrivals *a = &d->arrivals;
 
@@ -41,8 +52,14 @@ void cn_arrivals_judge(struct cn_detector *d, cn_ns now)
 	bool all_here = true;
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		all_here &= i == d->me || d->node[i].unicast_at != 0 ||
-			    d->node[i].kind == CN_KIND_CLASSIC;
+		struct cn_detector_node *node = &d->node[i];
+
+		if (i != d->me && !node->has_arrived && can_join(d, i)) {
+			node->has_arrived = true;
+			extend_batch(d, now);
+		}
+		all_here &= i == d->me || (node->unicast_at != 0 && node->has_arrived) ||
+			    node->kind == CN_KIND_CLASSIC;
 	}
 	d->arrivals.awaited = sound && !regains_quorum && !all_here &&
 			      cn_detector_awaits(d, d->arrivals.until, now);

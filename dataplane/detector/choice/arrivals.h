@@ -21,9 +21,6 @@ struct cn_arrivals {
 	bool awaited; /**< the ring waits for the batch to close */
 };
 
-/** A daemon is heard for the first time. @role owner */
-void cn_arrivals_note(struct cn_detector *d, cn_ns now);
-
 /** A JOIN of the node with this index, or our own. Nobody keeps a chosen node waiting. @role owner
  */
 void cn_arrivals_on_join(struct cn_detector *d, uint32_t idx);

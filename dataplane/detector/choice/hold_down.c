@@ -101,6 +101,7 @@ void cn_detector_on_failed_list(
 
 	if (sender != d->n) {
 		cn_arrivals_on_join(d, sender);
+		cn_rejoin_on_join(d, sender, now);
 	}
 	if (sender != d->me || !d->conf.counts_votes || !cn_detector_watches_all(d)) {
 		return;
@@ -175,11 +176,12 @@ static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detecto
 }
 
 /** A hold-down is a partition, and must not give the held nodes a quorum of their own. A node that
- * may be being fenced is spared only on its own word, since its early return could content sbd. */
+ * may be being fenced is spared only on its own word, since its early return could content sbd.
+ * Corosync cannot give that word, and a hold-down would prolong its second quorum. */
 static bool is_contender(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return d->rule.contested &&
-	       (!is_fencing_ring(d) || (node->head.flags & CN_HEARTBEAT_QUORATE) != 0);
+	return d->rule.contested && (!is_fencing_ring(d) || node->kind == CN_KIND_CLASSIC ||
+					    (node->head.flags & CN_HEARTBEAT_QUORATE) != 0);
 }
 
 cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)

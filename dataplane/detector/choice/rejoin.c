@@ -43,11 +43,39 @@ void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now)
 	}
 }
 
+/* If Corosync gathers already when this daemon starts, its consensus timeout may end at any moment.
+ * The link delay would then get a node dropped that Corosync keeps. */
+void cn_rejoin_on_join(struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	struct cn_rejoin *r = &d->rejoin;
+
+	if (r->awaited && d->node[idx].kind == CN_KIND_CLASSIC &&
+		now < r->started_at + d->conf.interval_ns) {
+		r->is_late = true;
+		cn_detector_schedule(d, CN_WORK_REFRESH);
+	}
+}
+
 cn_ns cn_rejoin_delay(const struct cn_detector *d)
 {
 	bool follows_crash = d->conf.follows_crash || d->rejoin.is_mistaken;
 
-	return follows_crash ? d->conf.link_delay_ns : d->conf.start_delay_ns;
+	return follows_crash && !d->rejoin.is_late ? d->conf.link_delay_ns : d->conf.start_delay_ns;
+}
+
+/** Beside Corosync a peer only seems to need backing: its choice omits Corosync's votes, and its
+ * quorum rests on no lease. If we accepted it, its next ring would stop to wait for us. */
+static bool is_expected(const struct cn_detector *d)
+{
+	const struct cn_rejoin *r = &d->rejoin;
+	bool ring_lasts = false;
+	bool hears_classic = false;
+
+	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {
+		ring_lasts |= i != d->me && d->node[i].head.ring.seq == r->ring_seq;
+		hears_classic |= d->node[i].kind == CN_KIND_CLASSIC;
+	}
+	return ring_lasts && (r->is_mistaken || !hears_classic);
 }
 
 static bool still_yields_alone(const struct cn_detector *d)
@@ -67,10 +95,7 @@ void cn_rejoin_judge(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	r->awaited = cn_detector_awaits(d, r->started_at + cn_rejoin_delay(d), now);
-	r->expected = false;
-	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {
-		r->expected |= i != d->me && d->node[i].head.ring.seq == r->ring_seq;
-	}
+	r->expected = is_expected(d);
 	if (refused != cn_rejoin_refuses_all(r)) {
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}

@@ -25,6 +25,7 @@ struct cn_rejoin {
 	uint64_t ring_seq; /**< of the peers' ring that has this daemon's predecessor; 0: none */
 	cn_ns started_at;
 	bool is_mistaken; /**< a peer has taken this daemon for its predecessor */
+	bool is_late;     /**< Corosync's consensus timeout began before this daemon */
 	bool awaited;     /**< this node proposes only itself */
 	bool expected;    /**< peers still have that ring */
 	bool is_new;      /**< it is awaited, or has been alone and suspended ever since */
@@ -32,6 +33,9 @@ struct cn_rejoin {
 
 /** The first heartbeat that this daemon has had from a node is in the matrix. @role owner */
 void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now);
+
+/** A JOIN of the node with this index has arrived. @role owner */
+void cn_rejoin_on_join(struct cn_detector *d, uint32_t idx, cn_ns now);
 
 /** @return for how long this daemon stays alone, if it is patient. @role owner */
 cn_ns cn_rejoin_delay(const struct cn_detector *d);

@@ -222,7 +222,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 		return CN_OK;
 	}
 	if (node->head.incarnation == 0) {
-		cn_arrivals_note(d, now);
+		node->has_arrived = false;
 	}
 	if (check_order(d, idx, h, now)) {
 		take_row(d, idx, m, now);
@@ -320,6 +320,17 @@ static bool has_classic_member(const struct cn_detector *d)
 	return false;
 }
 
+/* GATHER also waits for the nodes that other JOINs have named. If a hold-down kept their JOINs out,
+ * the attempt would fail and hold further nodes down, so that two rings might never merge. */
+void cn_detector_on_own_join(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
+{
+	struct cn_node_set proposed = cn_detector_set_of(d, nodes, n);
+
+	for (uint32_t i; d->ring == CN_RING_DOWN && cn_node_set_pop(&proposed, &i);) {
+		d->node[i].tried |= d->node[i].kind == CN_KIND_CLASSIC && !d->node[i].member;
+	}
+}
+
 /** A JOIN or MERGE DETECT of a daemon without heartbeats. @return false if it is to be dropped */
 static bool on_classic_attempt(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
@@ -341,7 +352,7 @@ static bool on_classic_attempt(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (has_classic_member(d)) {
 		return true; /* that member would try the node, and then wait for us */
 	}
-	if (now < cn_hold_down_until(d, idx)) {
+	if (!node->tried && now < cn_hold_down_until(d, idx)) {
 		d->stats.kept_out++;
 		return false;
 	}

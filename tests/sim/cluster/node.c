@@ -515,6 +515,7 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 		.token_ns = o->silence,
 		.link_delay_ns = o->silence * 3 / 4,
 		.start_delay_ns = o->starts_at_once ? 0 : o->silence * 3 / 4,
+		.follows_crash = o->has_stale_pids,
 		.multicast = !o->unicast,
 		.counts_votes = o->counts_votes,
 		.votes = n->sim->votes != NULL ? n->sim->votes->weight[n->idx] : 1};

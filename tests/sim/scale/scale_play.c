@@ -30,6 +30,7 @@ static struct cn_sim *open_cluster(const struct cn_scale_conf *conf)
 
 	cn_lasting_options(conf->n_nodes, CN_SCALE_TOKEN, HOP, (struct cn_lasting){0}, &o);
 	o.seed = conf->seed;
+	o.patience = conf->patient ? 2 * CN_SCALE_TOKEN : o.patience;
 	o.knet = &one_link;
 	o.rx_queue = RX_QUEUE;
 	o.window_frames = RX_QUEUE;

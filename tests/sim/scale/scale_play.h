@@ -30,6 +30,7 @@ struct cn_scale_conf {
 	uint64_t seed;
 	uint32_t cpu_share; /**< so many nodes share the speed of one CPU */
 	uint32_t loss_ppm;
+	bool patient; /**< each daemon first stays alone, until knet's links would be up */
 	bool transcript;
 };
 

@@ -2,7 +2,8 @@
 /*
  * sim_scale: reports what the phases of scale_play.h cost at growing sizes, and checks:
  *
- *   G1  each phase ends in the right ring, after few others; also with slow CPUs, and with loss
+ *   G1  each phase ends in the right ring, after few others; also with slow CPUs, with loss, and
+ *       with Corosync's patience
  *   G2  a node's datagrams for a change, beside its heartbeats, grow no faster than the cluster
  *   G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer
  *   G4  a silent host costs totem.token, and at most a tenth more
@@ -10,6 +11,7 @@
  *   G6  loss adds less than twice totem.token to a change
  */
 #include "rings/base/assert.h"
+#include "rings/base/scale.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scale/scale_play.h"
 
@@ -131,6 +133,8 @@ static void check_all(uint32_t largest, uint64_t seed)
 		at_most("G6", &r, phase, seconds(r.cost[phase].time),
 			seconds(smallest.cost[phase].time) + 2 * seconds(CN_SCALE_TOKEN));
 	}
+	(void)play(
+		(struct cn_scale_conf){2 * CN_SCALE_NODES, seed, .cpu_share = 1, .patient = true});
 	check_growth(&smallest, &smallest);
 	if (largest > SMALLEST) {
 		r = play((struct cn_scale_conf){largest, seed, .cpu_share = 1});

@@ -179,6 +179,112 @@ static void without_knet(struct cn_sim_options *o)
 	o->starts_at_once = true;
 }
 
+/** The last host dies, and node 3 restarts while Totem's timeouts still run for that host. The
+ * survivors wait for those timeouts once, and node 3 does not form ring after ring meanwhile. */
+static void play_restart_beside_dead_host(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	struct cn_untidy_node *survivor = &u->node[NODE_2];
+	struct cn_node *restarted = u->sim->node[NODE_3];
+
+	for (uint32_t turn = 0; turn < 8; turn++) {
+		survivor->ringless_for = 0;
+		restarted->n_rings = 0;
+		isolate(u, NODE_5, 3 * o->patience);
+		cn_untidy_kill(u, NODE_5, 3 * o->patience);
+		pass(u, o->silence * 2 / 3);
+		cn_untidy_stop(u, NODE_3, o->interval + o->consensus * turn / 8);
+		pass(u, 2 * o->patience);
+		if (survivor->ringless_for > o->consensus * 5 / 4 || restarted->n_rings > 3) {
+			cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE,
+				"node 2 has no ring for %lu ms, and node 3 has %u rings",
+				ms(survivor->ringless_for), restarted->n_rings);
+		}
+		expect_quorum(u, all_nodes(u) & ~(1ul << NODE_5));
+		pass(u, 2 * o->patience);
+	}
+}
+
+/** As before, but two daemons restart. They have a ring when the survivors' JOINs reach them. */
+static void play_restarts_beside_dead_host(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->node[NODE_2].ringless_for = 0;
+	isolate(u, NODE_7, 4 * o->patience);
+	cn_untidy_kill(u, NODE_7, 4 * o->patience);
+	for (uint32_t idx = NODE_3; idx <= NODE_4; idx++) {
+		cn_untidy_stop(u, idx, o->interval);
+	}
+	for (uint32_t i = 0; i < NODE_7; i++) {
+		if (i != NODE_3 && i != NODE_4) {
+			cut(u, i, NODE_3, o->consensus / 2);
+			cut(u, i, NODE_4, o->consensus / 2);
+		}
+	}
+	pass(u, 3 * o->patience);
+	if (u->node[NODE_2].ringless_for > o->consensus * 5 / 4) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 2 has no ring for %lu ms",
+			ms(u->node[NODE_2].ringless_for));
+	}
+	expect_quorum(u, all_nodes(u) & ~(1ul << NODE_7));
+}
+
+/** Two Corosyncs return as a ring, and only one of them is still held down. The other's JOIN names
+ * it, so the rings merge at the first attempt. */
+static void play_held_corosync_is_named(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t i = NODE_3; i < o->n_nodes; i++) {
+		cut(u, i, NODE_1, 2 * o->patience);
+		cut(u, i, NODE_2, 2 * o->patience);
+	}
+	pass(u, 2 * o->patience - 1);
+	for (uint32_t i = NODE_3; i < o->n_nodes; i++) {
+		detector(u, i)->node[NODE_2].hold_down.retry_at = CN_NEVER;
+	}
+	pass(u, o->patience);
+	expect_quorum(u, all_nodes(u));
+}
+
+/** Beside Corosync only the pid file shows a crash. A daemon that is back early stays alone, and
+ * one that is back just within Totem's timeouts does not. Neither is dropped. */
+static void play_restarts_with_stale_pid(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->sim->opt.has_stale_pids = true;
+	play_restart_beside_corosync(u);
+	u->sim->node[NODE_2]->n_rings = 0;
+	cn_untidy_kill(u, NODE_3, o->token + o->consensus - o->silence / 2);
+	pass(u, 2 * o->patience);
+	if (u->sim->node[NODE_2]->n_rings != 1) {
+		cn_check_fail(&u->sim->check, "Q11", CN_TRACE_NONE, "node 3 has been dropped");
+	}
+}
+
+/** A deaf Corosync has a quorum of its own. No hold-down prolongs that once it hears again. */
+static void play_deaf_corosync(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const cn_ns until = u->sim->now + 6 * o->patience;
+
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 6 * o->patience);
+	while (u->sim->now < until && step(u)) {
+		if (cn_hold_down_until(detector(u, NODE_2), NODE_1) != 0) {
+			cn_check_fail(&u->sim->check, "Q5", CN_TRACE_NONE, "node 1 is held down");
+			return;
+		}
+	}
+}
+
+static void one_corosync_without_knet(struct cn_sim_options *o)
+{
+	without_knet(o);
+	o->silent = 1u << NODE_1;
+}
+
 /** While a new daemon is alone, only dlm waits with its joins. Pacemaker must be back by then. */
 static void play_joins_after_restart(struct cn_untidy *u)
 {
@@ -449,6 +555,13 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TWO_NODE, without_knet),
 	CN_PLAY(restart_with_quorum, 2, CN_UNTIDY_TIE_HIGHEST, without_knet),
 	CN_PLAY(restart_with_most_votes, 3, CN_UNTIDY_HEAVY_FIRST, without_knet),
+	CN_PLAY(restart_beside_dead_host, 5, CN_UNTIDY_MAJORITY, one_corosync),
+	CN_PLAY(restart_beside_dead_host, 5, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
+	CN_PLAY(restart_beside_dead_host, 5, CN_UNTIDY_MAJORITY, last_is_corosync),
+	CN_PLAY(restarts_beside_dead_host, 7, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
+	CN_PLAY(held_corosync_is_named, 5, CN_UNTIDY_MAJORITY, two_corosyncs),
+	CN_PLAY(restarts_with_stale_pid, 3, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
+	CN_PLAY(deaf_corosync, 2, CN_UNTIDY_TWO_NODE, one_corosync_without_knet),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

@@ -174,6 +174,36 @@ def timed_restart(node):
     return fault
 
 
+def rolling_restart(*nodes):
+    """Each daemon is stopped and started again, a second after the one before it answers. On knet
+    that is five seconds, or the phase of Corosync's pings would decide whether it keeps quorum."""
+    def fault(hosts):
+        for node in nodes:
+            hosts.kill(node, signal.SIGTERM)
+            n_before = len(hosts.events(node, "quorum"))
+            hosts.start(node)
+            hosts.sleep(5 if hosts.transport == "knet" else 1)
+        hosts.wait_whole()
+        told = hosts.events(nodes[-1], "quorum")[n_before:]
+        hosts.figures[harms.JOINED] = told[-1].time - told[0].time
+        for node in nodes:
+            hosts.start_application(node)
+    return fault
+
+
+def restart_after_power_failure(off, node, number):
+    """A host goes off. Another's daemon ends and starts again before the ring has noticed that."""
+    def fault(hosts):
+        hosts.killed.add(off)
+        hosts.power_off(off)
+        hosts.sleep(2)
+        hosts.kill(node, number)
+        hosts.start(node)
+        hosts.wait(lambda: hosts.is_whole(node), f"node {node} does not rejoin")
+        hosts.start_application(node)
+    return fault
+
+
 def timed_return(node):
     """The node is dropped in an outage. The time from its end to the return is measured."""
     def fault(hosts):

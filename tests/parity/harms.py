@@ -24,8 +24,19 @@ HARMS = {
 
 # How long a dropped node takes to return, once it can. sbd spares a node that is back before
 # its watchdog fires, although that node is being fenced. So here less is worse. Corosync's own
-# times differ by a third, with the phase of knet's pings and of its JOINs.
+# times differ by a third or a second, with the phase of knet's pings and of its JOINs.
 AWAY, AWAY_SHARE = "away [s]", 2 / 3
+
+# The times in which Coronet must not be much later. It may take LATE_FACTOR times as long as
+# Corosync, and these seconds more. They cover the link delay after a crash and a hold-down, which
+# have no counterpart in Corosync without knet.
+WAIT, SETTLED, JOINED = "messages wait [s]", "settled after [s]", "joined after [s]"
+DELAYS = {
+    WAIT: 4,  # the longest gap between the messages of a node whose daemon ran throughout
+    SETTLED: 5,  # from the fault's end to the last change of a ring or a quorum
+    JOINED: 1.5,  # from a new daemon's first answer to its ring with all
+}
+LATE_FACTOR = 1.25
 
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
@@ -87,6 +98,12 @@ def measure(events, begin, end, killed, crashed=frozenset()):
     return figures
 
 
+def longest_wait(writes, begin):
+    """The longest gap that ends after `begin`. writes: a list of events for each node."""
+    return max((after.time - before.time for events in writes
+                for before, after in itertools.pairwise(events) if after.time > begin), default=0)
+
+
 def takeover(events, node, n_nodes):
     """The times from the others' first ring without the node to what then happens, if it does."""
     def first(kind, is_own, test=lambda *_: True):
@@ -103,7 +120,10 @@ def worse(coronet, corosync):
     """The harms of which Coronet has more."""
     more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
-    return more + [AWAY] * (coronet.get(AWAY, 0) < corosync.get(AWAY, 0) * AWAY_SHARE)
+    more += [delay for delay, margin in DELAYS.items()
+             if coronet.get(delay, 0) > corosync.get(delay, 0) * LATE_FACTOR + margin]
+    away = corosync.get(AWAY, 0)
+    return more + [AWAY] * (coronet.get(AWAY, 0) < min(away * AWAY_SHARE, away - 1))
 
 
 def describe(figures):

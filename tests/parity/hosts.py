@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Hosts with either daemon and a witness each, and all that a fault can do to them.
 
-The file is the same for both daemons: knet with a key, and no timeout unless a row sets one.
+The file is the same for both daemons: knet with a key and no timeout, unless a row says otherwise.
 """
 
 import collections
@@ -59,6 +59,7 @@ class Hosts:
         self.cluster, self.quorum, self.totem = self.machines.cluster, quorum, dict(totem)
         self.running, self.killed, self.fenced, self.rebooted = set(), set(), set(), set()
         self.crashed = set()  # daemons that the fault brings back, so their loss is a harm
+        self.transport = self.totem.get("transport", "knet")
         self.off = set()
         self.programs = collections.defaultdict(list)
         self.newest = {}  # the process of each node and name
@@ -68,9 +69,10 @@ class Hosts:
 
     def configure(self, node, **totem):
         """Writes the file for the node's next start."""
+        key = netns.Knet(crypto="openssl").totem(self.cluster.keyfile)
         text = netns.conf_text(
-            {n: self.cluster.nodes[n].addr for n in self.nodes}, "knet",
-            netns.Knet(crypto="openssl").totem(self.cluster.keyfile) | self.totem | totem,
+            {n: self.cluster.nodes[n].addr for n in self.nodes}, self.transport,
+            (key if self.transport == "knet" else {}) | self.totem | totem,
             {"state_dir": self.cluster.nodes[node].state_dir},
             f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n")
         name = f"name: node{self.heavy}\n"
@@ -114,7 +116,10 @@ class Hosts:
         """Starts what uses the cluster: here a group's member, in the place of a lockspace."""
         since = len(self.events(node, "group", "application"))
         has_peers = any(self.events(n, "group", "application") for n in self.running - {node})
-        self.spawn(node, "application", self.witness, "application")
+        # Corosync has no link delay without knet. Coronet has one after a crash, and only dlm's
+        # joins wait for its end; docs/reference/limits.md states that.
+        group = "application" if self.transport == "knet" else "dlm:ls:parity"
+        self.spawn(node, "application", self.witness, group)
         self.wait(lambda: self.events(node, "group", "application")[since:],
                   f"the application of node {node} does not join")
         first = self.events(node, "group", "application")[since]
@@ -275,8 +280,11 @@ class Hosts:
         expect(self.running or self.rebooted, "no node is left")
         told = [event for node in self.nodes for event in self.events(node, "quorum")]
         measured = harms.measure(self.history(), begin, time.time(), self.killed, self.crashed)
+        measured[harms.WAIT] = harms.longest_wait(
+            [self.events(node, "wrote", "application")
+             for node in self.running - self.killed - self.crashed], begin)
         logs = "".join(self.output(node, "daemon").read_text() for node in self.nodes)
         return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
                 "rebooted": len(self.rebooted),
                 "critical lines": harms.critical_lines(logs, measured),
-                "settled after [s]": max(max(event.time for event in told) - over, 0), **measured}
+                harms.SETTLED: max(max(event.time for event in told) - over, 0), **measured}

@@ -57,6 +57,29 @@ class Row:
     # by having no working ring at all.
     must_drop: int = 0
     short: bool = False  # it also runs without --full
+    long: bool = True  # it runs with --full; otherwise only if --only selects it
+
+
+def variants(table, short, long):
+    """Yields each row of a table, and its copies on udpu, on udp and beside one Corosync.
+
+    short: the names of the copies that also run without --full. long: a regular expression for
+    the further ones that --full runs; all of them would take hours."""
+    unknown = set(short)
+    for row in table:
+        yield row
+        if row.reference != "Corosync" or "patience" in row.totem:
+            continue
+        copies = {name: {"totem": row.totem | {"transport": name}} for name in ("udpu", "udp")}
+        if not row.not_upgraded:
+            copies["one Corosync"] = {"not_upgraded": (1,)}
+            copies["udpu, one Corosync"] = copies["udpu"] | copies["one Corosync"]
+        for variant, changes in copies.items():
+            name = f"{row.name} [{variant}]"
+            unknown.discard(name)
+            yield dataclasses.replace(row, name=name, short=name in short,
+                                      long=name in short or bool(re.search(long, name)), **changes)
+    checks.expect(not unknown, f"no such rows: {sorted(unknown)}")
 
 
 @contextlib.contextmanager
@@ -161,7 +184,7 @@ def run(args, table, at_once, programs=(), parts=()):
     pool, gate = concurrent.futures.ThreadPoolExecutor(at_once), threading.Lock()
     named = list(parts)
     chosen = [row for row in table
-              if (args.only in row.name if args.only else args.full or row.short)]
+              if (args.only in row.name if args.only else row.long if args.full else row.short)]
     for version in {row.reference for row in chosen} & set(release.RELEASES):
         release.beside(args, version)  # a build would disturb the plays
     for row in chosen:

@@ -8,8 +8,10 @@ faults of the short form end well before that, or well after.
 --full has pauses and outages of one, some and all of 2 to 5 nodes, for 1 to 10 s; partitions, cuts
 in steps, failing ports, broken and lossy paths, lost carriers, deaf nodes, saved guests, crashes
 with a restart after 0 to 12 s, and crash loops; the time of a return; each option of votequorum;
-and a timeout that differs on one node.
+and a timeout that differs on one node. Many rows also run on udpu, on udp and beside one Corosync.
 """
+
+import signal
 
 import harness  # noqa: F401
 import faults
@@ -78,8 +80,21 @@ CASES = [
         short=True),
     *(Row(f"case: with a device, node {node} pauses until it is dropped", faults.pause((node,), 12),
           2, device("ffsplit"), shows="dropped") for node in (1, 2)),
+    Row("case: a rolling restart", faults.rolling_restart(2, 3)),
+    *(Row(f"case: a host goes off, and a daemon {ends}",
+          faults.restart_after_power_failure(5, 3, number), 5)
+      for ends, number in (("restarts", signal.SIGTERM), ("crashes", signal.SIGKILL))),
     Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
 ]
+
+SHORT = ("case: a rolling restart [udpu]", "case: a rolling restart [udp]",
+         "case: a rolling restart [udpu, one Corosync]",
+         "case: a host goes off, and a daemon restarts [udpu, one Corosync]",
+         "case: one node pauses for a snapshot [udp]",
+         "case: the switch passes nothing for 3.3 s [one Corosync]",
+         "restart: node 3 of 3, 2 s after a crash [udp]")
+LONG_COPIES = (r"^(case|return: (after|majority)|restart: node 3).* \[udpu"
+               r"|rolling|goes off|unplugged for|for a snapshot|passes nothing|node 3 of 3, [02] s")
 
 
 def by_size():
@@ -165,11 +180,16 @@ def planted_harms():
         expect_equal(harm, [harms.worse({harm: n}, {harm: 1}) for n in (1, 2)], [[], [harm]])
     expect_equal("an early return", [harms.worse({harms.AWAY: s}, {harms.AWAY: 4}) for s in (2, 5)],
                  [[harms.AWAY], []])
+    for delay in harms.DELAYS:
+        expect_equal(delay, [harms.worse({delay: s}, {delay: 8}) for s in (1, 11, 16)],
+                     [[], [], [delay]])
+    writes = harms.parse(1, "0 wrote\n9 wrote\n13 wrote\n14 wrote\n")
+    expect_equal("the longest wait", harms.longest_wait([writes, []], 10), 4)
 
 
 if __name__ == "__main__":
     rows.run(vsrun.arguments(__doc__),
-             [*CASES, *by_restart(), *by_return(), *by_step(), *by_option(),
-              *by_size()], at_once=20,
+             list(rows.variants([*CASES, *by_restart(), *by_return(), *by_step(), *by_option(),
+                                 *by_size()], SHORT, LONG_COPIES)), at_once=20,
              programs=("corosync-qdevice", "corosync-qnetd"),
              parts=[("planted harms", planted_harms)])

@@ -18,6 +18,10 @@ from votes import TIE_BREAKER, device
 
 Row = functools.partial(rows.Row, hosts=fenced.Pacemaker)
 
+SHORT = ("Pacemaker, 3 nodes: another daemon crashes, and restarts after 1 s [udp]",
+         "Pacemaker, Corosync on 1: node 3 crashes for 1 s [udpu]")
+LONG_COPIES = r"3 nodes: (.* after [012] s|one is cut off) \[udpu?\]"
+
 
 class Weighted(fenced.Pacemaker):
     heavy = 2
@@ -61,5 +65,5 @@ def table():
 if __name__ == "__main__":
     args = vsrun.arguments(__doc__)
     fenced.need_root()
-    rows.run(args, list(table()), at_once=8,
+    rows.run(args, list(rows.variants(table(), SHORT, LONG_COPIES)), at_once=8,
              programs=("pacemakerd", "crm_mon", "corosync-qdevice", "corosync-qnetd"))

@@ -25,6 +25,9 @@ TAKEOVER = 30
 # The nodes that still run the release. Node 3 is cut off, first from node 1.
 STAGES = ((3,), (1, 2), (1,), (2, 3))
 
+SHORT = ("slow watchdog, 3 nodes: another daemon crashes, and restarts after 2 s [udpu]",)
+LONG_COPIES = r"^(stop|slow watchdog), 3 nodes: (.* after [12] s|a plain cut) \[udpu?\]"
+
 
 def cut(name, n, step, hosts=sbd.Sbd, **more):
     how = f"a cut in steps of {step} s" if step else "a plain cut"
@@ -73,5 +76,5 @@ def table():
 if __name__ == "__main__":
     args = vsrun.arguments(__doc__)
     fenced.need_root()
-    rows.run(args, list(table()), at_once=4, programs=("pacemakerd", "crm_mon", "sbd",
-                                                       "corosync-qdevice", "corosync-qnetd"))
+    rows.run(args, list(rows.variants(table(), SHORT, LONG_COPIES)), at_once=4,
+             programs=("pacemakerd", "crm_mon", "sbd", "corosync-qdevice", "corosync-qnetd"))

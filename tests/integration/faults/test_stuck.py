@@ -53,13 +53,24 @@ def waits(args):
         c.start(3)
         for i in (1, 2):
             said(c, [i], "is waiting for node 3")
-        said(c, [1, 2], "forming a ring without")  # the first ends the other's wait
         said(c, [3], "timed out on this node")
         status = c.nodes[3].daemon.wait(60)
         if status != 20:
             raise vsrun.Failed(f"node 3 ended with {status}")
         time.sleep(1)
         c.wait_ring([1, 2])
+    return "left out"
+
+
+def stays(args):
+    """With equal limits node 3 may exit before the others time out, so here it has none."""
+    with cluster(args, "wait") as c:
+        c.set_conf(3, c.conf(c.nodes[3]).replace(LIMIT, "coronet {\n\tsync_timeout: 0\n}\n"))
+        c.start(1, 2)
+        c.wait_ring([1, 2])
+        c.start(3)
+        said(c, [1, 2], "forming a ring without")  # the first ends the other's wait
+        said(c, [1, 2], "Members left: 3")
     return "left out"
 
 
@@ -107,7 +118,8 @@ def mixed(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("waits for ever", waits), ("control thread blocked", blocks),
+    vsrun.parts(args, [("waits for ever", waits), ("does not exit", stays),
+                       ("control thread blocked", blocks),
                        ("long patience", patient), ("mixed ring", mixed)])
 
 

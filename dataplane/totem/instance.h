@@ -66,9 +66,8 @@ struct cn_totem {
 	uint32_t silent_after; /**< whose was the one before that gap */
 	uint32_t aru_suspect;  /**< member that may be slow; see token_stats.c */
 	uint32_t aru_score;    /**< how sure that is */
-	uint32_t scored_seq;   /**< the highest frame at the last round that counted for it */
-	cn_ns scored_at;       /**< the time of that round */
-	cn_ns missed_at;       /**< when a member last asked us for frames of a parked token */
+	uint32_t round_seq;    /**< the highest frame at the last round of a parked token */
+	cn_ns scored_at;       /**< when the score was last updated by a round or a request */
 	struct {
 		cn_ns repaired_at; /**< last decrement of the token's fcc; see fcc.c */
 		uint32_t excess;   /**< by how much fcc still exceeded the frames sent then */

@@ -85,33 +85,26 @@ static void note_token(struct cn_totem *t, uint32_t at, cn_ns now)
 	t->visit_at = now;
 }
 
-/**
- * A round without new frames is no evidence that a member receives them. A hot ring makes thousands
- * of those in a second, so they count only as often as an idle ring's.
+/*
+ * Members tell only the sender what they miss, so only an own round with new frames shows that they
+ * receive. A hot ring makes thousands of other rounds in a second, and those would clear any
+ * member. They lower the score only as often as the rounds of an idle ring do.
  */
-static bool is_scored(struct cn_totem *t, cn_ns now)
-{
-	if (t->ring->high_seq == t->scored_seq && now - t->scored_at < t->conf.hold_ns / 2) {
-		return false;
-	}
-	t->scored_seq = t->ring->high_seq;
-	t->scored_at = now;
-	return true;
-}
-
 void cn_token_stats_parked(struct cn_totem *t, uint32_t holder, cn_ns now)
 {
+	const bool is_evidence = holder == t->ring->me && t->ring->high_seq != t->round_seq;
+
 	note_token(t, holder, now);
-	/* Members tell only the sender what they miss, so another's round says little here. */
-	if (t->aru_score != 0 && is_scored(t, now) &&
-		(holder == t->ring->me || now - t->missed_at > t->conf.hold_ns)) {
+	t->round_seq = t->ring->high_seq;
+	if (is_evidence || now - t->scored_at >= t->conf.hold_ns) {
+		t->scored_at = now;
 		score_laggard(t, 0);
 	}
 }
 
 void cn_token_stats_missed(struct cn_totem *t, uint32_t node, cn_ns now)
 {
-	t->missed_at = now;
+	t->scored_at = now;
 	score_laggard(t, node);
 }
 

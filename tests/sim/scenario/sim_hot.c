@@ -11,6 +11,7 @@
  *     rotating, and also while further messages follow.
  * H4  A stalled member is sent a number of copies that grows with the logarithm of the stall.
  * H5  An offer that is open when its ring ends is delivered once, wherever recovery is interrupted.
+ * H6  A member that misses many frames is named while that lasts, also between idle rounds.
  */
 #include "dataplane/totem/park_wire.h"
 #include "tests/sim/cluster/faults.h"
@@ -430,6 +431,35 @@ static void check_open_offer(enum holder_does does, cn_ns delay, uint32_t late)
 	finish(&r, "open_offer");
 }
 
+static bool is_named(const struct run *r, uint32_t id)
+{
+	bool named = false;
+
+	for (uint32_t i = 0; i < r->sim->opt.n_nodes; i++) {
+		named |= cn_core_totem_stats(r->sim->node[i]->core)->aru_node == id;
+	}
+	return named;
+}
+
+/** H6. Node 3 misses the first copy of two messages in five. Each sender judges its own. */
+static void check_lossy_member(uint32_t n_senders)
+{
+	struct run r;
+
+	start(&r, 3, LEASE, true);
+	for (uint32_t i = 0; i < n_senders * MESSAGES / 2; i++) {
+		for (uint32_t from = 0; from < 2 && i % 5 < 2; from++) {
+			cn_net_lose_frames(r.sim->net, from, 2, r.sim->now + 2 * HOP);
+		}
+		submit(&r, 1 + i / 3 % n_senders);
+		cn_scenario_wait(r.sim, LOW_LOAD / 2);
+	}
+	expect_at_most(&r, "H6", "lossy members go unnamed", !is_named(&r, 3), 0);
+	(void)play_arrivals(&r, n_senders, LOW_LOAD / 5);
+	expect_at_most(&r, "H6", "sound members are named", is_named(&r, 3), 0);
+	finish(&r, "lossy_member");
+}
+
 static void print_table(void)
 {
 	static const uint32_t sizes[] = {2, 3, 5, 8};
@@ -465,6 +495,8 @@ static void check_all(void)
 	check_lost_tokens();
 	check_lost_request();
 	check_stall();
+	check_lossy_member(1);
+	check_lossy_member(2);
 	for (enum holder_does does = ACCEPTS; does < HOLDER_DOES_N; does++) {
 		for (cn_ns delay = 0; delay < 16 * HOP; delay += HOP) {
 			check_open_offer(does, delay, 2);

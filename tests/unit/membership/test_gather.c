@@ -54,6 +54,14 @@ static void gather_join__from_failed__nothing(void **state)
 	assert_int_equal(gathers(), before);
 }
 
+static void gather_join__gives_us_up__teaches_only_its_sender(void **state)
+{
+	(void)state;
+	gathering();
+	(void)join(3, 3, 1, "2345", "2");
+	assert_lists("23", "3");
+}
+
 static void gather_join__failed_list__only_members_are_believed(void **state)
 {
 	(void)state;
@@ -465,6 +473,7 @@ int main(void)
 		CASE(gather_join__not_lowest__waits_for_commit_token),
 		CASE(gather_join__subset__nothing),
 		CASE(gather_join__from_failed__nothing),
+		CASE(gather_join__gives_us_up__teaches_only_its_sender),
 		CASE(gather_join__failed_list__only_members_are_believed),
 		CASE(gather_join__leave__never_agrees),
 		CASE(gather_join__in_our_own_name__brings_no_news),

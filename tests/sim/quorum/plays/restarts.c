@@ -236,15 +236,15 @@ static void play_held_corosync_is_named(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 
-	for (uint32_t i = NODE_3; i < o->n_nodes; i++) {
-		cut(u, i, NODE_1, 2 * o->patience);
-		cut(u, i, NODE_2, 2 * o->patience);
+	for (uint32_t i = 0; i < NODE_4; i++) {
+		cut(u, i, NODE_4, 2 * o->patience);
+		cut(u, i, NODE_5, 2 * o->patience);
 	}
 	pass(u, 2 * o->patience - 1);
-	for (uint32_t i = NODE_3; i < o->n_nodes; i++) {
-		detector(u, i)->node[NODE_2].hold_down.retry_at = CN_NEVER;
+	for (uint32_t i = 0; i < NODE_4; i++) {
+		detector(u, i)->node[NODE_5].hold_down.retry_at = CN_NEVER;
 	}
-	pass(u, o->patience);
+	pass(u, o->consensus);
 	expect_quorum(u, all_nodes(u));
 }
 
@@ -277,6 +277,12 @@ static void play_deaf_corosync(struct cn_untidy *u)
 			return;
 		}
 	}
+}
+
+static void corosync_on_4_and_5(struct cn_sim_options *o)
+{
+	without_knet(o);
+	o->silent = 1u << NODE_4 | 1u << NODE_5;
 }
 
 static void one_corosync_without_knet(struct cn_sim_options *o)
@@ -559,9 +565,10 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_beside_dead_host, 5, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
 	CN_PLAY(restart_beside_dead_host, 5, CN_UNTIDY_MAJORITY, last_is_corosync),
 	CN_PLAY(restarts_beside_dead_host, 7, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
-	CN_PLAY(held_corosync_is_named, 5, CN_UNTIDY_MAJORITY, two_corosyncs),
+	CN_PLAY(held_corosync_is_named, 5, CN_UNTIDY_MAJORITY, corosync_on_4_and_5),
 	CN_PLAY(restarts_with_stale_pid, 3, CN_UNTIDY_MAJORITY, one_corosync_without_knet),
 	CN_PLAY(deaf_corosync, 2, CN_UNTIDY_TWO_NODE, one_corosync_without_knet),
+	CN_PLAY(restarts_beside_dead_host, 7, CN_UNTIDY_MAJORITY, corosync_on_4_and_5),
 };
 
 const struct cn_plays cn_plays_of_restarts = {plays, CN_ARRAY_LEN(plays)};

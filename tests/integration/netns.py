@@ -363,7 +363,7 @@ class Cluster:
         transport: its name, or a Knet. family: 4 or 6, of the nodes' addresses. behind: nodes of
         another network, behind a router; for kinds that bypass the kernel, IPv4. own: folders of
         the machine instead of which each node has one of its own, empty at first."""
-        need_programs("hostname", "ip", "nft", "nsenter", "unshare")
+        need_programs("hostname", "nft", "nsenter", "unshare")
         self.dir = os.path.join(isolate.directory(), f"c{time.monotonic_ns():x}")
         os.mkdir(self.dir)
         self.nodes = {i: Node(i, k, os.path.join(self.dir, f"n{i}"), family,

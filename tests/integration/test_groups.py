@@ -11,7 +11,7 @@ import sys
 
 import groupcheck
 import vsrun
-from checks import expect, expect_safe
+from checks import expect, expect_safe, need_programs
 
 SET_EXPECTED = """
 import ctypes
@@ -64,6 +64,7 @@ def manual(args):
     with open(os.path.join(root, "README.md"), encoding="utf-8") as f:
         short = ("#include <coronet/coronet.h>\n#include <stdio.h>\nint main(void) {\n"
                  "setbuf(stdout, NULL);\n" + re.search(r"```c\n(.*?)```", f.read(), re.S)[1] + "}")
+    need_programs("c++")
     with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
         run.up()
         folders = [f"-L{d}" for d in run.kind.libdir.split(":")]

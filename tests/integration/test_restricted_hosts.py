@@ -36,7 +36,7 @@ def namespaces(mode, args):
     unit_test = f"{args.build}/tests/unit/transport/test_udp_form"
     if not os.path.exists(unit_test):
         raise NotRun("the unit tests are not built")
-    subprocess.run([*need_programs("ip"), "link", "set", "lo", "up"], check=True)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     status, text = run([unit_test], **host)
     expect(status == 0 and "SKIPPED" in text and "NOT RUN: " in text, text)
 
@@ -48,11 +48,11 @@ def replaced_corosync(args):
                  PATH=f"{isolate.directory()}:{os.environ['PATH']}")
 
 
-def missing_program(args):
-    (path,) = need_programs("ip")
+def missing_program(name, args):
+    (path,) = need_programs(name)
     subprocess.run(["mount", "--bind", "/dev/null", path], check=True)
     try:
-        does_not_run(args, "", "not installed: ip")
+        does_not_run(args, "", f"not installed: {name}")
     finally:
         subprocess.run(["umount", path], check=True)
 
@@ -61,4 +61,5 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         ("no namespaces", functools.partial(namespaces, "refused")),
         ("namespaces without capabilities", functools.partial(namespaces, "powerless")),
-        ("Coronet in Corosync's place", replaced_corosync), ("no iproute2", missing_program)])
+        ("Coronet in Corosync's place", replaced_corosync),
+        *((f"no {name}", functools.partial(missing_program, name)) for name in ("ip", "nft"))])

@@ -12,6 +12,7 @@ import json
 import os
 import re
 import select
+import shutil
 import signal
 import subprocess
 import sys
@@ -300,6 +301,9 @@ def arguments(doc):
         clusterconf.TOTEM_OF_RUN["idle"] = "yield"
     args.build = os.path.abspath(args.build)
     isolate.enter_or_skip()
+    if shutil.which("ip") is None:  # not even the loopback would come up
+        print("not installed: ip")
+        sys.exit(checks.EXIT_NOT_RUN)
     return args
 
 

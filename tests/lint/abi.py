@@ -13,6 +13,8 @@ import re
 import subprocess
 import sys
 
+import tree
+
 ALLOWED_NEEDED = {"libc.so.6", "libcorosync_common.so.4"}
 # What one library may need besides: as Corosync's does, or as the daemon.
 MORE_NEEDED = {"libsam.so.4": {"libquorum.so.5", "libcmap.so.4"},
@@ -107,6 +109,7 @@ def check_headers(include, cc, program):
 
 
 def main(argv):
+    tree.need("c++")
     data, include, cc, libs = pathlib.Path(argv[1]), pathlib.Path(argv[2]), argv[3], argv[4:]
     wanted = wanted_symbols(data / "symbols.txt")
     bad = check_headers(include, cc, layout_program(data / "layouts.txt"))

@@ -52,6 +52,7 @@ def main():
     parser = tree.root_option("the installed headers")
     parser.add_argument("--build", required=True, help="a configured build directory")
     args = parser.parse_args()
+    tree.need("c++")
     with tempfile.TemporaryDirectory() as folder:
         names = stage(args.root, args.build, folder)
         problems = compile_all(folder, names) if names else ["the build installs no header"]

@@ -12,6 +12,7 @@ import tempfile
 
 import exempt
 import new_files
+import tree
 
 
 def git(root, *arguments):
@@ -22,6 +23,7 @@ def git(root, *arguments):
 
 def main():
     """Raises AssertionError at the first expectation that does not hold."""
+    tree.need("git")
     exempt.RELEASE = "HEAD"
     exempt.DIGEST = hashlib.sha256(b"old.py").hexdigest()
     with tempfile.TemporaryDirectory() as root:

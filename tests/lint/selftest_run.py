@@ -19,6 +19,7 @@ import quick  # noqa: E402
 import scripts  # noqa: E402
 import session  # noqa: E402
 import suites  # noqa: E402
+import tree  # noqa: E402
 from report import Report, Result  # noqa: E402
 
 
@@ -247,6 +248,7 @@ def changes():
 
 def main():
     """Exit status 0 if each case ends as it should."""
+    tree.need("git")
     problems = (outcomes() + phases() + background() + summary() + tables()
                 + schedule() + failed_part() + repeats() + changes() + cpu_time())
     print("\n".join(problems))

@@ -13,6 +13,8 @@ import sys
 import tempfile
 import time
 
+import tree
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # In the order in which one job starts them, unless they share the pool.
 SCRIPTS = {"replicas": "integration/replicas/test_a.py", "vm": "vm/test_b.py",
@@ -170,6 +172,7 @@ def long_forms(clone):
 
 def main():
     """Exit status 0 if each case ends as it should."""
+    tree.need("git")
     for case in (whole, totals, deadline, queue, long_forms):
         with tempfile.TemporaryDirectory() as folder:
             case(Clone(folder))

@@ -6,6 +6,7 @@ braces of a function's body stand in column 0."""
 import argparse
 import os
 import re
+import shutil
 import sys
 
 # First-level folders that hold code, and what is not ours to judge below any folder.
@@ -22,6 +23,13 @@ def root_option(description):
     here = os.path.dirname(os.path.abspath(__file__))
     parser.add_argument("--root", default=os.path.dirname(os.path.dirname(here)))
     return parser
+
+
+def need(program):
+    """Ends the check as one that cannot run, unless the program is installed."""
+    if shutil.which(program) is None:
+        print(f"not installed: {program}")
+        sys.exit(77)
 
 
 def files(root, suffixes, folders=CODE, all_files=False):

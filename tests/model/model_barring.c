@@ -47,7 +47,8 @@ static uint32_t encode(const struct group *g)
 
 	for (uint32_t i = N; i-- > 0;) {
 		code = code * CODES_PER_REPLICA +
-		       (g->voters >> i & 1 ? 1 + g->outvoted[i] * N_STATES + g->state[i] : 0);
+		       (g->voters >> i & 1 ? 1 + g->outvoted[i] * (uint32_t)N_STATES + g->state[i]
+					   : 0);
 	}
 	return code << N | (g->mended & g->voters);
 }

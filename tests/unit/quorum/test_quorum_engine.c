@@ -25,7 +25,6 @@ static const struct cn_engine *const engine = &cn_engine_v1;
 static void *e;
 static struct cn_client clients[N_CLIENTS];
 static struct cn_quorum quorum;
-static unsigned n_done;
 static unsigned n_logged;
 
 static void host_log(void *env, int priority, const char *text)
@@ -39,7 +38,6 @@ static void host_log(void *env, int priority, const char *text)
 static void host_sync_done(void *env)
 {
 	(void)env;
-	n_done++;
 }
 
 static const struct cn_quorum *host_quorum(void *env)
@@ -83,7 +81,7 @@ static int setup(void **state)
 	host.keys = cn_cmap_store_map(store);
 	memset(clients, 0, sizeof clients);
 	memset(&quorum, 0, sizeof quorum);
-	n_done = n_logged = 0;
+	n_logged = 0;
 	assert_int_equal(engine->init(&host, &e), 0);
 	for (unsigned i = 0; i < N_CLIENTS; i++) {
 		assert_int_equal(engine->clients->opened(e, &clients[i]), 0);

@@ -327,7 +327,9 @@ def _machine(memory, cpus, hugepages, iommu):
 def _kernel_line(hugepages, iommu, append):
     """The kernel's command line. Without tsc=reliable the clock falls back to a slow one under
     load."""
-    return " ".join(["console=ttyS0 quiet panic=-1 mitigations=off audit=0 random.trust_cpu=on "
+    # On a busy host the timer's first ticks are late, and the kernel's check of them panics.
+    return " ".join(["no_timer_check",
+                     "console=ttyS0 quiet panic=-1 mitigations=off audit=0 random.trust_cpu=on "
                      "tsc=reliable net.ifnames=0", f"hugepages={hugepages}" if hugepages else "",
                      "intel_iommu=on" if iommu else "", append])
 

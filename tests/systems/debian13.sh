@@ -3,24 +3,27 @@
 # debian13.sh CACHE [COMMAND]
 #
 # Runs the README's two commands on a copy of the tree in a minimal Debian 13, as an ordinary user
-# with sudo. They install what they need. A warning or a skipped check is a failure. With a shell
-# COMMAND, runs that instead. The root and its builds are kept below CACHE. Needs root.
+# with sudo. They install what they need. A warning is a failure, as is a skipped check that needs
+# no root. With a shell COMMAND, runs that instead. The root and its builds are kept below CACHE.
+# Needs root.
 set -eu
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tests/systems/debian.sh
 . "$tree/tests/systems/debian.sh"
 
 root=$(realpath -m "${1:?usage: debian13.sh CACHE [COMMAND]}")/root
-# With CI=true tests/run compiles with -Werror; meson's own warnings are only in its log.
-command=${2:-'./quickstart && CI=true ./tests/run &&
-	! grep -E "(WARNING|DEPRECATION):" out/gcc/meson-logs/meson-log.txt'}
+# The compiler's warnings are in the report, and meson's own only in its log.
+command=${2:-'./quickstart && ./tests/run && ! grep "warning:" out/report.txt &&
+	! grep -E "(WARNING|DEPRECATION):" out/gcc/meson-logs/meson-log.txt &&
+	! grep "^NOT RUN" out/report.txt | tr ";" "\n" |
+		grep -Ev "needs root|only one user|no real-time scheduling"'}
 
 [ "$(id -u)" = 0 ] || not_run "debootstrap needs root"
 need debootstrap git unshare
 unshare --mount --pid --fork true || not_run "namespaces cannot be created"
 find_mirror
 
-if [ ! -d "$root/home/user" ]; then
+if [ ! -d "$root/user" ]; then
 	rm -rf --one-file-system "$root"
 	mkdir -p "$root"
 	eval "$(apt-config shell proxy Acquire::http::Proxy)"
@@ -31,7 +34,7 @@ if [ ! -d "$root/home/user" ]; then
 	mkdir "$root/coronet"
 	printf '%s\n' 'Defaults !fqdn, env_keep += http_proxy' 'user ALL=(ALL) NOPASSWD: ALL' \
 		>"$root/etc/sudoers.d/user"
-	chroot "$root" /usr/sbin/useradd --create-home --user-group user
+	chroot "$root" /usr/sbin/useradd --create-home --home-dir /user --user-group user
 fi
 cp /etc/hosts /etc/resolv.conf "$root/etc"
 apt-config dump | sed -n '/^Acquire::https\?::Proxy/Ip' >"$root/etc/apt/apt.conf.d/proxy"
@@ -60,6 +63,6 @@ exec unshare --mount --pid --fork --kill-child sh -euc '
 	umount --lazy /mnt
 	cd /coronet
 	chown -R user: .
-	env -i PATH=/usr/bin HOME=/home/user USER=user LANG=C.UTF-8 \
+	env -i PATH=/usr/bin HOME=/user USER=user LANG=C.UTF-8 \
 		${http_proxy:+"http_proxy=$http_proxy"} \
 		setpriv --reuid user --regid user --init-groups sh -c "$2"' sh "$root" "$command"

@@ -52,7 +52,9 @@ def guest(args, dpdk):
     with netns.Cluster({1: kind}, system={"sched_rr": None, "priority": "max"},
                        extra="logging {\n\tto_logfile: yes\n\tlogfile: /none/log\n}\n") as cluster:
         node = cluster.nodes[1]
-        done = cluster.run(1, [program(args, "tests", "integration", "embedded_guest"), node.conf,
+        # It writes a file into its working directory, which nsenter sets to the host's root.
+        done = cluster.run(1, ["env", "--chdir", node.dir,
+                               program(args, "tests", "integration", "embedded_guest"), node.conf,
                                kind.engine_dir(node)])
         left = set(os.listdir(node.run_dir)) - {"dpdk"}  # DPDK's own directory
         if done.stdout or done.stderr or left:

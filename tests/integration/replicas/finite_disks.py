@@ -3,6 +3,7 @@
 
 import os
 import subprocess
+import time
 
 import harness  # noqa: F401
 import ledger
@@ -13,6 +14,7 @@ STATE_MIB, REQUEST_LEN = 200, 128 << 10
 SEGMENT_LEN = 16 << 20
 # The manual's room: three snapshots, the log that is kept, and 200 MiB.
 ROOM_MIB = 3 * STATE_MIB + 64 + 200
+STILL_S = 300
 
 
 class Disks(Chain):
@@ -53,16 +55,22 @@ class Disks(Chain):
         return sum(console.status()["reason"] == str(ledger.DISK_FULL)
                    for console in self.running.values()) > 1
 
+    def last_index(self):
+        return max(int(console.status()["index"]) for console in self.running.values())
+
     def flood(self, mib):
-        """Returns whether a client gets so much written, before a majority's disks stay full."""
+        """Returns whether a client gets so much written, before a majority's disks stay full or
+        the writes stand still. A slow host or build may take any time."""
         argv = self._client_argv(count=(mib << 20) // REQUEST_LEN, size=REQUEST_LEN,
                                  trace="/dev/null")
         with self.cluster.popen(FIRST_HOST, argv, stderr=subprocess.PIPE, text=True) as client:
-            n_full = 0
-            for _ in range(600):
+            n_full, index, advanced = 0, None, time.monotonic()
+            while time.monotonic() - advanced < STILL_S:
                 try:
                     errors = client.communicate(timeout=1)[1]
                 except subprocess.TimeoutExpired:
+                    if (now := self.last_index()) != index:
+                        index, advanced = now, time.monotonic()
                     n_full = n_full + 1 if self.is_full() else 0
                     if n_full < 10:
                         continue

@@ -83,8 +83,13 @@ static bool parse_options(int argc, char **argv, struct cn_capture_request *r, c
 			return false;
 		}
 	}
-	return cn_args_end_at(argc, argv, optind) &&
-	       (*path != NULL || cn_args_refuse("-w FILE is missing"));
+	if (!cn_args_end_at(argc, argv, optind)) {
+		return false;
+	}
+	if (*path == NULL) {
+		(void)cn_args_refuse("-w FILE is missing");
+	}
+	return *path != NULL;
 }
 
 /* The daemon. */

@@ -33,7 +33,10 @@ def started(build, nodes, kind=None, realtime=False):
             run.cluster.unfilter_bridge()
             run.cluster.start_paused()
             run.cluster.resume()
-            wait_ring(run)
+            try:
+                wait_ring(run)
+            except netns.NetnsError as e:
+                raise vsrun.Failed(f"no first ring: {e}") from e
             yield run
         finally:
             run.cluster.pause()  # daemons that are killed one by one would form a ring after each

@@ -5,6 +5,7 @@ kernel sockets behind it. An encrypted ring survives each pulled cable of a bond
 and in 802.3ad against Linux's bonding, and resets of cards that filter its VLAN."""
 
 import os
+import re
 import subprocess
 import sys
 import time
@@ -18,6 +19,9 @@ import netns  # pylint: disable=wrong-import-order
 
 KEY = "/run/authkey"
 VLAN = 12
+# Twice LACP's timeout, after which the switch would have dropped a silent member.
+SETTLE_S = 6
+NEW_MESSAGES = 20
 # Cable k has the NIC n<k> of node 1 at one end, and n<2 + k>, the switch's port s<k>, at the other.
 NICS = ["virtio@0", "virtio@1", "virtio@0", "virtio@1"]
 
@@ -114,11 +118,26 @@ class Ring(guest_ring.Ring):
         line = f"member {k} (0000:00:1{k}.0): link {text}"
         self.until(lambda: line in self.ports(), f"no {line!r}")
 
+    def last(self, i, record):
+        """The highest message number in such records of a node's trace, as the guest has it."""
+        trace = self.g.run(["cat", f"/run/share/{self.model}/trace-{i}"]).text
+        return max(map(int, re.findall(rf"(?m)^{record} (\d+) ", trace)), default=0)
+
+    def delivers(self, sender, receiver):
+        """Waits for messages that are yet to be sent. In a slow guest many are queued before them,
+        so only a standstill fails."""
+        due, record = self.last(sender, r"S \d+") + NEW_MESSAGES, rf"M \d+ {sender} \d+"
+        while (got := self.last(receiver, record)) < due:
+            time.sleep(1)
+            self.until(lambda: self.last(receiver, record) > got,
+                       f"node {receiver} gets nothing behind message {got} of node {sender}")
+
     def stays(self):
-        """Node 1 goes on receiving, in the same ring."""
-        before = self.counter(1, "dpdk.0.rx_packets")
-        time.sleep(6)
-        if self.sequence() != self.ring or self.counter(1, "dpdk.0.rx_packets") < before + 50:
+        """New messages go from node 1 to node 2 and back, in the same ring."""
+        time.sleep(SETTLE_S)
+        self.delivers(1, 2)
+        self.delivers(2, 1)
+        if self.sequence() != self.ring:
             raise Failed(f"the ring was {self.ring}, and is {self.sequence()}:\n"
                          f"{self.daemons[1].text[-2000:]}")
 

@@ -405,7 +405,19 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 	return later;
 }
 
-/** The leases add up to a quorum with the device's vote only until a member has had a later quorum
+/** The members that have gone on may be out of reach, while an outsider of their ring is heard. */
+static bool hears_later_quorum(const struct cn_detector *d)
+{
+	bool later = false;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		later |= cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
+			 d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq;
+	}
+	return later;
+}
+
+/** The leases add up to a quorum with the device's vote only until others have had a later quorum
  * without us. That quorum has the device's vote, or does not need it. Otherwise a node that
  * wakes would keep its old quorum beside the new one for as long as it gathers. */
 static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
@@ -413,7 +425,7 @@ static bool has_enough(const struct cn_detector *d, const struct cn_node_set *ba
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
 
 	if (quorum == CN_FORESEE_WITH_DEVICE) {
-		return !cn_lease_is_superseded(d);
+		return !cn_lease_is_superseded(d) && !hears_later_quorum(d);
 	}
 	return quorum == CN_FORESEE_YES;
 }

@@ -11,8 +11,8 @@ import harness  # noqa: F401
 import ledger
 import vsrun
 from checks import expect
+from differing import OwnLedgers, check, flip
 from replica_tool import replica, sample
-from test_replica_check import OwnLedgers, check, flip
 
 
 def fails(g, verb, *argv):

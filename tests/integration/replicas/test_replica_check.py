@@ -15,32 +15,11 @@ import served
 import vsrun
 from checks import expect, expect_equal
 from console import Console
+from differing import OwnLedgers, check, flip
 from manual_steps import follow
 from nbd_client import Client
 
 MIB = 1 << 20
-WAITS = "it waits for a majority"
-
-
-def check(args, cluster, status, *phrases, group="ledger", timeout=60):
-    """A check that has met an election, as after a stall, is run again if it has found nothing."""
-    def has_met_no_election():
-        runs.append(done := cluster.run(1, [os.path.join(args.build, "apps", "coronet", "coronet"),
-                                            "replica", "check", f"--timeout={timeout}", group],
-                                        check=False))
-        return (done.returncode != 2 or WAITS not in done.stdout
-                or any(WAITS in phrase for phrase in phrases))
-
-    runs = []
-    vsrun.wait_for(has_met_no_election, 120, lambda: f"the replicas keep waiting: {runs[-1]}")
-    done = runs[-1]
-    expect(done.returncode == status and all(p in done.stdout + done.stderr for p in phrases),
-           f"not status {status} and {phrases}: {done}")
-
-
-def flip(path, offset):
-    with open(path, "r+b") as f:
-        os.pwrite(f.fileno(), bytes([os.pread(f.fileno(), 1, offset)[0] ^ 1]), offset)
 
 
 def shown(args, g, value):
@@ -51,17 +30,6 @@ def shown(args, g, value):
             value * (node == 3) for node, r in g.running.items()})
     expect_equal("findings", g.coronet(1, "diagnose", "--json").stdout.count("replica_differs"),
                  value)
-
-
-class OwnLedgers(ledger.Ledgers):
-    """The directory that the manual moves holds both the replica's files and the program's."""
-
-    def directory(self, node):
-        return self.disk(node)
-
-    def launch(self, node, **options):
-        os.makedirs(self.disk(node), exist_ok=True)
-        return super().launch(node, own=True, dir=super().directory(node), **options)
 
 
 def repair(args):

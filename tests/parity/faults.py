@@ -191,6 +191,21 @@ def rolling_restart(*nodes):
     return fault
 
 
+def reload_after_restart(node):
+    """A second after the new daemon answers, all files get a higher config_version. A daemon that
+    is still alone misses the reload, and exits when it joins."""
+    def fault(hosts):
+        hosts.kill(node, signal.SIGTERM)
+        hosts.start(node)
+        hosts.sleep(1)
+        for each in hosts.nodes:
+            hosts.configure(each, config_version=2)
+        hosts.cluster.run(1, ["corosync-cfgtool", "-R"], env=hosts.machines.env(1))
+        hosts.wait_whole()
+        hosts.start_application(node)
+    return fault
+
+
 def restart_after_power_failure(off, node, number):
     """A host goes off. Another's daemon ends and starts again before the ring has noticed that."""
     def fault(hosts):

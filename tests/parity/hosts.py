@@ -112,14 +112,16 @@ class Hosts:
             self.spawn(node, "device", "corosync-qdevice", "-f")
         self.running.add(node)
 
+    def group(self):
+        """The application's. After a crash only dlm's joins wait for the link delay, which Corosync
+        has only on knet. known_failures.txt lists the row that shows this with another group."""
+        return "application" if self.transport == "knet" else "dlm:ls:parity"
+
     def start_application(self, node):
         """Starts what uses the cluster: here a group's member, in the place of a lockspace."""
         since = len(self.events(node, "group", "application"))
         has_peers = any(self.events(n, "group", "application") for n in self.running - {node})
-        # Corosync has no link delay without knet. Coronet has one after a crash, and only dlm's
-        # joins wait for its end; docs/reference/limits.md states that.
-        group = "application" if self.transport == "knet" else "dlm:ls:parity"
-        self.spawn(node, "application", self.witness, group)
+        self.spawn(node, "application", self.witness, self.group())
         self.wait(lambda: self.events(node, "group", "application")[since:],
                   f"the application of node {node} does not join")
         first = self.events(node, "group", "application")[since]

@@ -68,7 +68,7 @@ def variants(table, short, long):
     unknown = set(short)
     for row in table:
         yield row
-        if row.reference != "Corosync" or "patience" in row.totem:
+        if row.reference != "Corosync" or {"patience", "transport"} & row.totem.keys():
             continue
         copies = {name: {"totem": row.totem | {"transport": name}} for name in ("udpu", "udp")}
         if not row.not_upgraded:

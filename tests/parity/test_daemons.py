@@ -21,7 +21,7 @@ import vsrun
 from checks import expect_equal
 from faults import LONG
 from guests import Guests
-from hosts import ARBITER
+from hosts import ARBITER, Hosts
 from rows import Row
 from votes import TIE_BREAKER, device
 
@@ -81,6 +81,8 @@ CASES = [
     *(Row(f"case: with a device, node {node} pauses until it is dropped", faults.pause((node,), 12),
           2, device("ffsplit"), shows="dropped") for node in (1, 2)),
     Row("case: a rolling restart", faults.rolling_restart(2, 3)),
+    Row("case: on udpu, a reload follows a restart", faults.reload_after_restart(3),
+        totem={"transport": "udpu", "config_version": 1}),
     *(Row(f"case: a host goes off, and a daemon {ends}",
           faults.restart_after_power_failure(5, 3, number), 5)
       for ends, number in (("restarts", signal.SIGTERM), ("crashes", signal.SIGKILL))),
@@ -110,7 +112,14 @@ def by_size():
                           faults.outage(nodes, seconds), n)
 
 
+class AnyGroup(Hosts):
+    def group(self):
+        return "application"
+
+
 def by_restart():
+    yield Row("restart: on udpu, a group that is not dlm's", faults.restart(3, 2), hosts=AnyGroup,
+              totem={"transport": "udpu"})
     for seconds in faults.RESTARTS:
         for node in (1, 3):
             yield Row(f"restart: node {node} of 3, {seconds} s after a crash",

@@ -13,7 +13,7 @@ import ledger
 import nbd_disk
 import served
 import vsrun
-from checks import expect, expect_equal
+from checks import expect_equal
 from console import Console
 from differing import OwnLedgers, check, flip
 from manual_steps import follow

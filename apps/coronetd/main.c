@@ -167,7 +167,7 @@ static enum cn_exit_status serve(const struct daemon *d, struct cn_control *cont
 		cn_log(CN_LOG_SERV, LOG_NOTICE, "Unloading all Corosync service engines.");
 	}
 	cn_control_close(control);
-	if (is_patient && status == CN_EXIT_OK) {
+	if (is_patient) {
 		(void)sleep(PATIENT_EXIT_DELAY_S);
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s exiting with status %d", cn_version_text(),

@@ -5,6 +5,7 @@ without it, and serve clients; the member itself leaves, if it still can. Beside
 is only named."""
 
 import os
+import re
 import time
 
 import harness  # noqa: F401
@@ -12,6 +13,7 @@ import netns
 import vsrun
 
 LIMIT = "coronet {\n\tsync_timeout: 4000\n}\n"
+NO_LIMIT = LIMIT.replace("4000", "0")
 
 
 class Stuck(netns.Coronet):
@@ -65,13 +67,27 @@ def waits(args):
 def stays(args):
     """With equal limits node 3 may exit before the others time out, so here it has none."""
     with cluster(args, "wait") as c:
-        c.set_conf(3, c.conf(c.nodes[3]).replace(LIMIT, "coronet {\n\tsync_timeout: 0\n}\n"))
+        c.set_conf(3, c.conf(c.nodes[3]).replace(LIMIT, NO_LIMIT))
         c.start(1, 2)
         c.wait_ring([1, 2])
         c.start(3)
         said(c, [1, 2], "forming a ring without")  # the first ends the other's wait
         said(c, [1, 2], "Members left: 3")
     return "left out"
+
+
+def exits_late(args):
+    """The others fence a node that has left, also with an error. If it could restart at once, it
+    would be back in time to content its sbd."""
+    with cluster(args, "wait", totem={"patience": "corosync", "token": 1500}) as c:
+        c.set_conf(1, c.conf(c.nodes[1]).replace(LIMIT, NO_LIMIT))
+        c.start(1, 3)
+        said(c, [3], "exiting with status 20")
+        left, exited = (float(re.search(rf":([\d.]+) .*{text}", c.log_text(3))[1])
+                        for text in ("timed out on this node", "exiting with status"))
+        if (exited - left) % 60 < 2:
+            raise vsrun.Failed(f"it has exited after {(exited - left) % 60:.1f} s")
+    return "two seconds later"
 
 
 def patient(args):
@@ -119,7 +135,7 @@ def mixed(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("waits for ever", waits), ("does not exit", stays),
-                       ("control thread blocked", blocks),
+                       ("exits late", exits_late), ("control thread blocked", blocks),
                        ("long patience", patient), ("mixed ring", mixed)])
 
 

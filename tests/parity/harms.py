@@ -24,7 +24,7 @@ HARMS = {
 
 # How long a dropped node takes to return, once it can. sbd spares a node that is back before
 # its watchdog fires, although that node is being fenced. So here less is worse. Corosync's own
-# times differ by a third or a second, with the phase of knet's pings and of its JOINs.
+# times differ by a third, with the phase of knet's pings and of its JOINs.
 AWAY, AWAY_SHARE = "away [s]", 2 / 3
 
 # The times in which Coronet must not be much later. It may take LATE_FACTOR times as long as
@@ -116,14 +116,14 @@ def takeover(events, node, n_nodes):
     return {f"until {name} [s]": time - left for name, time in times.items() if left and time}
 
 
-def worse(coronet, corosync):
-    """The harms of which Coronet has more."""
+def worse(coronet, corosync, early_by=0):
+    """The harms of which Coronet has more. A return that is early_by seconds sooner is none."""
     more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
     more += [delay for delay, margin in DELAYS.items()
              if coronet.get(delay, 0) > corosync.get(delay, 0) * LATE_FACTOR + margin]
     away = corosync.get(AWAY, 0)
-    return more + [AWAY] * (coronet.get(AWAY, 0) < min(away * AWAY_SHARE, away - 1))
+    return more + [AWAY] * (coronet.get(AWAY, 0) < min(away * AWAY_SHARE, away - early_by))
 
 
 def describe(figures):

@@ -56,6 +56,7 @@ class Row:
     # Nodes that no working ring can keep, and that are told so. Corosync may drop and tell fewer,
     # by having no working ring at all.
     must_drop: int = 0
+    early_by: int = 0  # seconds by which a dropped node may return sooner, whatever the share
     short: bool = False  # it also runs without --full
     long: bool = True  # it runs with --full; otherwise only if --only selects it
 
@@ -74,10 +75,12 @@ def variants(table, short, long):
         if not row.not_upgraded:
             copies["one Corosync"] = {"not_upgraded": (1,)}
             copies["udpu, one Corosync"] = copies["udpu"] | copies["one Corosync"]
+        # After an outage a copy's return may take under a second, which the phase of JOINs decides.
+        early_by = 0 if "clean stop" in row.name else 1
         for variant, changes in copies.items():
             name = f"{row.name} [{variant}]"
             unknown.discard(name)
-            yield dataclasses.replace(row, name=name, short=name in short,
+            yield dataclasses.replace(row, name=name, short=name in short, early_by=early_by,
                                       long=name in short or bool(re.search(long, name)), **changes)
     checks.expect(not unknown, f"no such rows: {sorted(unknown)}")
 
@@ -153,7 +156,8 @@ def _judge(args, row, ahead, start):
         reference = _figures(plays[0].result(), row.reference)
         text += f"; {row.reference}: {harms.describe(reference)}"
         worse = harms.worse(coronet, reference | {harm: max(reference[harm], row.must_drop)
-                                                  for harm in ("dropped", "told no quorum")})
+                                                  for harm in ("dropped", "told no quorum")},
+                            row.early_by)
         checks.expect_safe("ran twice" not in worse, f"{TWICE}. {text}")
         checks.expect_safe("two quorums [s]" not in worse, f"two quorums for longer. {text}")
         checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")

@@ -29,6 +29,16 @@ static enum cn_node_state state_of(const struct cn_detector_node *node)
 	return node->end != CN_END_NONE ? CN_NODE_ENDED : CN_NODE_UNKNOWN;
 }
 
+/** A crash is over once the new daemon has joined our ring. */
+static bool has_crashed(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	bool is_back = node->head.incarnation != 0 &&
+		       cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring);
+
+	return node->has_crashed || node->restarted_at != 0 ||
+	       (node->end == CN_END_DIED && !is_back);
+}
+
 static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	const struct cn_detector_node *node = &d->node[idx];
@@ -41,8 +51,7 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 								    d->conf.short_patience_ns) /
 								    2),
 		.rival = cn_rival_is_second_quorum(d, idx),
-		.has_crashed =
-			node->has_crashed || node->restarted_at != 0 || node->end == CN_END_DIED,
+		.has_crashed = has_crashed(d, node),
 		.unheard_ns = heard_at != 0 && heard_at < now ? now - heard_at : 0,
 		.n_watch_probes = node->n_watch_probes,
 		.rtt_ns = node->probe.rtt_ns,

@@ -143,7 +143,7 @@ static void check_silent(const struct cn_status *s, struct cn_findings *f)
 	if (s->crashed.n != 0) {
 		cn_findings_add(f, "silent",
 			"The daemon crashed or was killed on %s. Messages wait until it is back or "
-			"the patience ends: read its log, and start it.",
+			"the patience ends: read its log, and start it unless it runs again.",
 			cn_status_text_nodes(&s->crashed).text);
 	}
 	if (unexplained.n != 0 && s->interface_up) {

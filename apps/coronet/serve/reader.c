@@ -5,6 +5,7 @@
 #include "apps/coronet/serve/reader.h"
 
 #include "apps/coronet/diagnose/diagnose.h"
+#include "controlplane/config/sbd.h"
 #include "ipc-shm/proto/attach.h"
 
 #include <errno.h>
@@ -61,6 +62,7 @@ static bool take_answer(struct cn_reader *r, cn_ns now)
 		cn_pages_read_status(&r->pages, &r->status, r->error, sizeof r->error) != 0) {
 		return false;
 	}
+	r->status.is_sbd_watchdog_only = cn_sbd_is_watchdog_only("");
 	r->counters = cn_pages_find(&r->pages, CN_STATUS_PAGE_COUNTERS, sizeof *r->counters);
 	if (r->counters == NULL) {
 		(void)snprintf(r->error, sizeof r->error,

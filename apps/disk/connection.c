@@ -295,9 +295,13 @@ static struct cn_record take_piece(const struct cn_connection *client, struct cn
 		piece.kind = CN_RECORD_WRITE;
 		piece.data = zeros;
 	}
-	piece.len = piece.data != NULL ? cn_disk_min(piece.len, CN_NBD_DATA_MAX)
-				       : cn_disk_part_len(piece.offset, piece.offset + piece.len,
-						 ERASE_PIECE_MAX);
+	if (piece.data == NULL) {
+		piece.len =
+			cn_disk_part_len(piece.offset, piece.offset + piece.len, ERASE_PIECE_MAX);
+	} else if (piece.len > CN_NBD_DATA_MAX) {
+		/* A page that is cut in two would have to be read, and may be unreadable. */
+		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_VOLUME_BLOCK_LEN;
+	}
 	range->offset += piece.len;
 	range->len -= piece.len;
 	range->data = range->data != NULL ? (const uint8_t *)range->data + piece.len : NULL;
@@ -335,6 +339,19 @@ static void pause_unlocked(uint64_t ms)
 	pthread_mutex_lock(&cn_nbd_server.lock);
 }
 
+/** Where zeros are written, a step through empty space is fast, and says nothing of the next. So
+ * such a step takes no more than the least length behind a leading hole. */
+static uint64_t step_len(uint64_t offset, uint64_t end, uint64_t unit)
+{
+	end = offset + cn_disk_part_len(offset, end, unit);
+	if (cn_volume_erases_by_writing()) {
+		const uint64_t data = cn_volume_next_data(offset, end);
+
+		end = data + cn_disk_part_len(data, end, ERASE_STEP_MIN);
+	}
+	return end - offset;
+}
+
 /**
  * Commits a range without data in steps, between which other requests go on. A medium that has to
  * write the zeros would otherwise hold up every node for seconds. Steps grow while erasing is fast,
@@ -350,7 +367,7 @@ static int commit_erase(struct request *request, struct cn_record step)
 		const uint64_t before_ms = cn_nbd_server.erase_ms;
 		uint64_t took_ms;
 
-		step.len = cn_disk_part_len(step.offset, end, unit);
+		step.len = step_len(step.offset, end, unit);
 		rc = commit(request, step);
 		took_ms = cn_nbd_server.erase_ms - before_ms;
 		if (took_ms >= ERASE_STEP_MS && step.offset + step.len < end) {

@@ -28,6 +28,7 @@ static int direct_fd = -1; /**< the volume again, for reads that bypass the page
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
+static bool has_refused_erase;
 
 static bool is_device(void)
 {
@@ -40,12 +41,45 @@ static uint64_t place_of(uint64_t offset)
 	return is_device() ? CN_DEVICE_START + offset : offset;
 }
 
+static int open_uncached(int access)
+{
+	return openat(is_device() ? AT_FDCWD : dir_fd, is_device() ? cn_settings.device : "volume",
+		access | O_DIRECT | O_CLOEXEC);
+}
+
+/**
+ * The page cache has to read a page before it can change a part of it. If that page has a bad
+ * sector, each replay of the record would end the node. Whole sectors can bypass the cache.
+ *
+ * @return len; -1 with EIO
+ */
+static ssize_t write_sectors(const void *data, size_t len, uint64_t offset)
+{
+	_Alignas(CN_VOLUME_BLOCK_LEN) uint8_t sectors[CN_VOLUME_BLOCK_LEN];
+	const int fd = open_uncached(O_WRONLY);
+	ssize_t n = -1;
+
+	if (fd >= 0) {
+		n = pwrite(fd, memcpy(sectors, data, len), len, (off_t)place_of(offset));
+		(void)close(fd);
+	}
+	errno = EIO;
+	return n;
+}
+
 static void write_all(const void *data, size_t len, uint64_t offset)
 {
-	for (size_t done = 0; done < len;) {
-		const ssize_t n = pwrite(volume_fd, (const uint8_t *)data + done, len - done,
-			(off_t)place_of(offset + done));
+	const uint8_t *bytes = data;
 
+	for (size_t done = 0; done < len;) {
+		const size_t in_page =
+			cn_disk_part_len(offset + done, offset + len, CN_VOLUME_BLOCK_LEN);
+		ssize_t n =
+			pwrite(volume_fd, bytes + done, len - done, (off_t)place_of(offset + done));
+
+		if (n < 0 && errno == EIO && in_page < CN_VOLUME_BLOCK_LEN) {
+			n = write_sectors(bytes + done, in_page, offset + done);
+		}
 		cn_disk_require(n > 0, "write the volume");
 		done += (size_t)n;
 	}
@@ -100,13 +134,10 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 /** Where the file system has no direct I/O, cn_volume_read_medium() relies on its eviction. */
 static void open_direct(void)
 {
-	const char *name = is_device() ? cn_settings.device : "volume";
-	const int from = is_device() ? AT_FDCWD : dir_fd;
-
 	if (direct_fd >= 0) {
 		(void)close(direct_fd);
 	}
-	direct_fd = openat(from, name, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	direct_fd = open_uncached(O_RDONLY);
 	cn_disk_require(direct_fd >= 0 || errno == EINVAL, "open the volume");
 }
 
@@ -211,10 +242,16 @@ static void erase(uint64_t offset, uint64_t len, int mode)
 	if (fallocate(volume_fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)place_of(from),
 		    (off_t)(to - from)) != 0) {
 		cn_disk_require(errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
+		has_refused_erase = true;
 		overwrite_nonzero(from, to);
 	}
 	write_zeros(offset, from);
 	write_zeros(to, offset + len);
+}
+
+bool cn_volume_erases_by_writing(void)
+{
+	return has_refused_erase;
 }
 
 static void punch_hole(uint64_t offset, uint64_t len)

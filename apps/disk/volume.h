@@ -52,6 +52,9 @@ void cn_volume_resize(uint64_t size);
 /** Applies an EXTENT, WRITE or ALLOCATE that fits. @role owner */
 void cn_volume_apply(const struct cn_record *record);
 
+/** @return true if the medium has refused an erase, so that zeros are written @role owner */
+bool cn_volume_erases_by_writing(void);
+
 /**
  * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
  * is as sparse as the snapshot's source, whatever release that runs.

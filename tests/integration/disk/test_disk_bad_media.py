@@ -20,15 +20,15 @@ SIZE = 64 * MIB
 BAD = {1: SIZE - PAGE, 2: 5 * MIB + 65536}
 
 
-def start(disk, args):
-    """Fills the disk; returns a client of node 1, and the content."""
+def start(disk, args, hole=0):
+    """Fills the disk behind a hole; returns a client of node 1, and the content."""
     library = f"{args.build}/tests/integration/libbad_volume.so"
     for node in NODES:
         preload = disk.cluster.nodes[node].kind.preload(library)
         disk.prefixes[node] = ["env", preload, f"CORONET_TEST_VOLUME={disk.dir(node)}"]
     disk.start(*NODES)
-    client, content = connect(disk, 1), bytearray(os.urandom(SIZE))
-    for at in range(0, SIZE, 4 * MIB):
+    client, content = connect(disk, 1), bytearray(hole) + os.urandom(SIZE - hole)
+    for at in range(hole, SIZE, 4 * MIB):
         client.write(at, content[at:at + 4 * MIB])
     everywhere(disk, SIZE - PAGE, content[-PAGE:])
     return client, content
@@ -52,10 +52,16 @@ def all_have(disk, content):
 def both_donors_have_a_bad_sector(disk, args):
     """They name it and serve on, also through a restart. Node 3 is filled once it is trimmed."""
     client, content = start(disk, args)
+    segments = [min(disk.file(node, "replica").glob("segment-*")) for node in NODES]
+
+    def log_is_trimmed():
+        client.write(SIZE - 4 * MIB, content[-4 * MIB:])
+        return not any(segment.exists() for segment in segments)
+
+    vsrun.wait_for(log_is_trimmed, 120, "the log alone could still fill node 3")
+    everywhere(disk, SIZE - PAGE, content[-PAGE:])
     disk.kill_servers(3)
     disk.file(3, "volume").unlink()
-    vsrun.wait_for(lambda: all(any(disk.file(n, "replica").glob("snapshot-*")) for n in BAD), 60,
-                   "the logs are not trimmed")
     damage(disk)
     disk.start(3)
     for node, page in BAD.items():
@@ -68,7 +74,7 @@ def both_donors_have_a_bad_sector(disk, args):
     client.write(0, b"served")
     connect(disk, 2).expect(0, b"served")
     for page in BAD.values():
-        trim(client, content, page, page + PAGE)
+        trim(client, content, page + 512, page + 1024)
     all_have(disk, content)
 
 
@@ -94,13 +100,14 @@ def clients_read_a_bad_sector(disk, args):
 
 
 def requests_pass_a_long_trim(disk, args):
-    """The trim cannot end before the test lifts the limit, or half a minute has passed."""
-    client, content = start(disk, args)
+    """It begins in a hole, where it is fast. It cannot end before the test lifts the limit, or half
+    a minute has passed."""
+    client, content = start(disk, args, hole=SIZE // 2)
     for node in NODES:
-        disk.file(node, "mb_per_s").symlink_to("2")
+        disk.file(node, "mb_per_s").symlink_to("1")
     client.send(nbd.TRIM, MIB, length=SIZE - MIB)
     with open(disk.file(2, "volume"), "rb") as volume:
-        vsrun.wait_for(lambda: os.pread(volume.fileno(), PAGE, MIB) == bytes(PAGE), 60,
+        vsrun.wait_for(lambda: os.pread(volume.fileno(), PAGE, SIZE // 2) == bytes(PAGE), 60,
                        "the trim does not begin")
     connect(disk, 2).write(0, b"passed")
     everywhere(disk, 0, b"passed")

@@ -2,7 +2,7 @@
 /*
  * A faulty medium for test_disk_bad_media.py, preloaded into nbdkit. The file `volume` in the
  * directory CORONET_TEST_VOLUME can punch no holes. Symbolic links beside it say what else holds:
- * `bad_sector` is the offset of a sector that is unreadable until its whole page is written, and
+ * `bad_sector` is the offset of a sector that is unreadable until it is written, and
  * `mb_per_s` limits the writes.
  */
 #include <errno.h>
@@ -66,17 +66,21 @@ EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
 	return syscall(SYS_pread64, fd, buf, page >= 0 ? (size_t)(page - offset) : nbytes, offset);
 }
 
-/** Linux has to read a page before it can change a part of it. */
+/** The page cache has to read a page before it can change a part of it. */
 EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
 {
 	const off_t page = bad_page(fd, n, offset);
+	const off_t sector = setting(fd, "bad_sector");
 	const off_t mb_per_s = setting(fd, "mb_per_s");
+	const int flags = fcntl(fd, F_GETFL);
 
-	if (page >= 0 && (page < offset || page + PAGE_LEN > offset + (off_t)n)) {
+	if (page >= 0 && (flags & O_DIRECT) != 0) {
+		(void)fcntl(fd, F_SETFL, flags & ~O_DIRECT); /* the real sectors may be longer */
+	} else if (page >= 0 && (page < offset || page + PAGE_LEN > offset + (off_t)n)) {
 		errno = EIO;
-		return -1;
+		return page > offset ? syscall(SYS_pwrite64, fd, buf, page - offset, offset) : -1;
 	}
-	if (page >= 0) {
+	if (page >= 0 && sector >= offset && sector < offset + (off_t)n) {
 		(void)unlink(path_of("bad_sector"));
 	}
 	if (mb_per_s != 0) {

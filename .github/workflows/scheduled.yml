@@ -41,7 +41,7 @@ jobs:
           - lint unit model sim integration tidy headers spin
           - swarm mutants large
           - asan tsan
-          - hostile faults diagnosis dpdk system monitoring browser
+          - hostile faults diagnosis hot dpdk system monitoring browser
           - replicas eal shipped disk compat
           - interop parity gfs2 bench
           - quickstart vm vm-drivers

@@ -400,7 +400,7 @@ int main(int argc, char **argv)
 
 	return cn_seeds_main(argc, argv,
 		&(struct cn_seeds_program){.name = "sim_load",
-			.n_seeds = 20,
+			.n_seeds = 24,
 			.n_marks = N_MARKS,
 			.marks = marks,
 			.run = run_seed});

@@ -225,6 +225,7 @@ def far_prefix(tree, folder):
     run(["cc", "-std=gnu17", "-D_GNU_SOURCE", "-I", ROOT, f'-DCN_UNIT_DIR="{units}"',
          f'-DCN_SHARE_DIR="{tree.prefix}/share/coronet"', source,
          os.path.join(ROOT, "controlplane", "storage", "durable_file.c"),
+         os.path.join(ROOT, "apps", "coronet", "args.c"),
          os.path.join(ROOT, "apps", "coronet", "setup", "cmd_enable.c"), "-o", exe])
     run([exe, "enable", "--root", root])
     os.makedirs(root + ETC, exist_ok=True)

@@ -64,6 +64,11 @@ executable('raw-udp', 'compare/raw_udp.c', 'compare/hosts.c', include_directorie
 # A sender or reader with a set rate, for the section neighbours of perf/compare/compare.
 executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
 
+# A flood and a long path, for the sections on a shared ring.
+executable('flood-load', 'compare/flood_load.c', include_directories: root_inc,
+  dependencies: [dep_assert_abort, dep_libcpg])
+executable('delay-line', 'compare/delay_line.c', 'compare/hosts.c', include_directories: root_inc)
+
 # The contenders of stream/stream.h. Aeron's is compiled by perf/compare/compare.
 stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
 if dep_dpdk.found()
@@ -71,7 +76,7 @@ if dep_dpdk.found()
   stream_deps += {'dpdk': dep_bare_port, 'floor': [dep_bare_port, dep_crypto, dep_assert_abort]}
 endif
 foreach name, deps : stream_deps
-  executable('stream-' + name, 'stream/arrivals.c', 'stream/stream.c',
+  executable('stream-' + name, 'stream/arrivals.c', 'stream/background.c', 'stream/stream.c',
     'stream/stream_' + name + '.c',
     include_directories: root_inc,
     dependencies: [deps, meson.get_compiler('c').find_library('m')])

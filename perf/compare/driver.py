@@ -44,15 +44,17 @@ def folder(text: str) -> str:
 
 
 def arrivals(text: str) -> Arrivals:
-    found = re.fullmatch(r"(\d{1,7})/(\d{1,7})(?:@(\d{1,2}(?:\.\d+)?))?", text)
+    found = re.fullmatch(r"(\d{1,7})/(\d{1,7})(?:x([1-9]\d{0,3}))?(s)?"
+                         r"(?:@(\d{1,2}(?:\.\d+)?))?", text)
     if not found or not int(found[1]) + int(found[2]):
         raise argparse.ArgumentTypeError(
             f"'{text}' is not like 200/0, or 5000/5000@1 for a loss of 1 %; one host must send")
-    return Arrivals((int(found[1]), int(found[2])), float(found[3] or 0))
+    return Arrivals((int(found[1]), int(found[2])), float(found[5] or 0), int(found[3] or 1),
+                    bool(found[4]))
 
 
 def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentParser:
-    listing = "".join(f"\n  {s.name + '*' * s.on_request:15}{s.seconds:5} s  {s.summary}"
+    listing = "".join(f"\n  {s.name + '*' * s.on_request:16}{s.seconds:5} s  {s.summary}"
                       for s in offered)
     p = argparse.ArgumentParser(
         description=description, formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -75,9 +77,10 @@ def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentPar
     p.add_argument("--only", type=lambda text: text.split(","), metavar="SYSTEM,...",
                    help="only these systems; a wrong name lists the sections' own")
     p.add_argument("--rows", default="", metavar="TEXT", help="only cases whose name has TEXT")
-    p.add_argument("--rates", type=arrivals, nargs="+", metavar="N/N[@LOSS]",
+    p.add_argument("--rates", type=arrivals, nargs="+", metavar="N/N[xBURST][s][@LOSS]",
                    help="the rows of the section arrivals: messages a second from each of two "
-                        "hosts, and the per cent of datagrams that are lost")
+                        "hosts, how many are due at once, s for SAFE, "
+                        "and the per cent of datagrams that are lost")
     p.add_argument("--runs", type=lambda text: int(positive(text)), metavar="N",
                    help="turns of each system (5 in most sections)")
     p.add_argument("--duration", type=positive, metavar="SEC", help="of a sample")

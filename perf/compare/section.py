@@ -45,6 +45,8 @@ class Arrivals:
 
     rates: tuple[int, int]  # from each host [1/s]
     loss: float = 0  # [%]
+    burst: int = 1  # messages that are due at once
+    safe: bool = False
 
 
 @dataclass

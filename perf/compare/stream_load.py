@@ -193,7 +193,7 @@ class AeronBuild:
         subprocess.run(["cc", "-O3", "-D_GNU_SOURCE", f"-I{ROOT}", "-o", client,
                         *(f"-I{find(header).parent}" for header in ("aeronc.h", "aeronmd.h")),
                         *(ROOT / "perf/stream" / name
-                          for name in ("arrivals.c", "stream.c", "stream_aeron.c")),
+                          for name in ("arrivals.c", "background.c", "stream.c", "stream_aeron.c")),
                         *libraries, "-lm"], check=True)
         environment = {"LD_LIBRARY_PATH": ":".join(str(path.parent) for path in libraries)}
         said = subprocess.run([driver, "-v"], env=environment, capture_output=True, text=True,
@@ -232,8 +232,8 @@ class Aeron(Contender):
             yield
 
     def words(self, host: int, n_hosts: int) -> Words:
-        def endpoint(of: int) -> str:
-            return f"aeron:udp?endpoint={self.bed.address(of)}:20000"
+        def endpoint(of: int, port: int = 20000) -> str:
+            return f"aeron:udp?endpoint={self.bed.address(of)}:{port}"
 
         # The slowest receiver sets the pace, as it does in a ring, so that none loses anything.
         paced = f"fc=min,g:/{n_hosts - 1}"
@@ -247,6 +247,10 @@ class Aeron(Contender):
             words["destinations"] = ",".join(map(endpoint, range(2, n_hosts + 1)))
         else:
             out = endpoint(max(host, 2))
+        if "background" in self.more:
+            # On one socket, short messages would queue behind the long ones.
+            words |= {"background_publish": endpoint(3 - host, 20002),
+                      "background_subscribe": endpoint(host, 20002)}
         publish, subscribe = (out, endpoint(1)) if host == 1 else (endpoint(1), out)
         return {**words, "publish": publish, "subscribe": subscribe}
 

@@ -4,6 +4,7 @@
 
 #include "apps/bench/poisson.h"
 #include "perf/percentile.h"
+#include "perf/stream/background.h"
 #include "perf/stream/stream.h"
 #include "rings/base/clock.h"
 
@@ -29,6 +30,7 @@ struct flow {
 	cn_ns due[MESSAGES_MAX + 1];             /**< from the start; due[n] is CN_NEVER */
 	_Alignas(64) _Atomic uint64_t n_arrived; /**< releases arrived_at[] */
 	cn_ns arrived_at[MESSAGES_MAX];
+	double background_mb_s; /**< of its long messages, as the other host has received them */
 };
 
 /** A case goes through these, in this order. */
@@ -101,12 +103,15 @@ static void play(void)
 {
 	uint64_t n_sent = 0;
 
+	background_start(schedule->start);
 	while (n_sent < own->n || arrived(other) < other->n) {
 		for (uint32_t i = 0; i < BURST && is_due(n_sent) && stream_arrive(n_sent); i++) {
 			n_sent++;
 		}
 		stream_poll();
+		background_send();
 	}
+	other->background_mb_s = background_mb_per_second();
 }
 
 /** Maps the pages that play() uses, since a page fault would count as the contender's time. */
@@ -144,10 +149,19 @@ void arrivals_follow(void)
 
 static void plan(struct flow *f, uint32_t rate, uint64_t seed, cn_ns duration)
 {
-	struct cn_poisson times = {.random = seed, .rate = rate};
+	uint32_t burst = stream_option("burst") != NULL ? stream_number("burst") : 1;
+
+	if (burst == 0) {
+		stream_fail("burst", "it is at least 1");
+	}
+	struct cn_poisson times = {.random = seed, .rate = (double)rate / burst};
 
 	f->n = 0;
-	while (rate != 0 && (f->due[f->n] = cn_poisson_next(&times)) < duration) {
+	while (rate != 0) {
+		f->due[f->n] = f->n % burst == 0 ? cn_poisson_next(&times) : f->due[f->n - 1];
+		if (f->due[f->n] >= duration) {
+			break;
+		}
 		if (++f->n == MESSAGES_MAX) {
 			stream_fail("a case", "it has too many messages; shorten it");
 		}
@@ -164,11 +178,17 @@ static void print_times(cn_ns warm_up)
 	size_t n_late = 0;
 
 	for (const struct flow *f = schedule->flows; f < schedule->flows + 2; f++) {
+		size_t first = n;
+
 		for (uint64_t i = 0; i < f->n; i++) {
 			if (f->due[i] >= warm_up) {
 				times[n] = f->arrived_at[i] - schedule->start - f->due[i];
 				n_late += times[n++] > LATE;
 			}
+		}
+		if (n > first) {
+			(void)printf("host%td_p50_ns=%" PRIu64 " ", f - schedule->flows + 1,
+				percentile(times + first, n - first, 50));
 		}
 	}
 	if (n == 0) {
@@ -176,6 +196,8 @@ static void print_times(cn_ns warm_up)
 	}
 	(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64 " timed=%zu late=%zu",
 		percentile(times, n, 50), percentile(times, n, 99), n, n_late);
+	(void)printf(" max_ns=%" PRIu64 " background_mb_s=%.1f", times[n - 1],
+		own->background_mb_s + other->background_mb_s);
 }
 
 uint64_t arrivals_lead(const char *name, uint32_t ms)

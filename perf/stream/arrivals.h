@@ -6,6 +6,7 @@
  *
  *     schedule=PATH  that file, which is empty at first
  *     seed=N         of the times
+ *     burst=N        so many messages are due at each time; the rates stay those of messages
  *     stepped=1      the messages keep their order, but each is due when the one before has
  *                    arrived; a host under callgrind then hardly polls in vain
  */

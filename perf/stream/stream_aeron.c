@@ -5,10 +5,12 @@
  *
  *     publish=URI subscribe=URI   the two channels of this host
  *     destinations=URI,...        of a publication with control-mode=manual
+ *     background_publish=URI background_subscribe=URI   the channels for background.h
  *     invoker=1                   the media driver runs in this thread, and not in aeronmd
  *
  * The media driver takes its settings from the environment.
  */
+#include "perf/stream/background.h"
 #include "perf/stream/stream.h"
 
 #if __has_include(<aeronmd.h>) /* the linters read this file without Aeron */
@@ -16,19 +18,26 @@
 #include <aeronc.h>
 #include <aeronmd.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STREAM_ID 1
 #define FRAGMENTS 256u
 /** The client's housekeeping runs at every so many polls. */
 #define CONDUCTOR_POLLS 128u
 
+struct stream {
+	int32_t id;
+	void (*received)(const void *data, size_t len);
+	aeron_exclusive_publication_t *publication;
+	aeron_subscription_t *subscription;
+	aeron_fragment_assembler_t *assembler;
+};
+
 static aeron_driver_t *driver;
 static aeron_t *client;
-static aeron_exclusive_publication_t *publication;
-static aeron_subscription_t *subscription;
-static aeron_fragment_assembler_t *assembler;
+static struct stream timed = {.id = 1, .received = stream_received};
+static struct stream background = {.id = 2, .received = background_received};
 
 static int check(int result)
 {
@@ -53,9 +62,10 @@ static void run_all(void)
 
 static void on_message(void *context, const uint8_t *data, size_t len, aeron_header_t *header)
 {
-	(void)context;
+	const struct stream *s = context;
+
 	(void)header;
-	stream_received(data, len);
+	s->received(data, len);
 }
 
 static void open_driver(void)
@@ -80,24 +90,24 @@ static void open_client(void)
 	(void)check(aeron_start(client));
 }
 
-static void subscribe(const char *uri)
+static void subscribe(struct stream *s, const char *uri)
 {
 	aeron_async_add_subscription_t *pending;
 
-	(void)check(aeron_fragment_assembler_create(&assembler, on_message, NULL));
-	(void)check(aeron_async_add_subscription(
-		&pending, client, uri, STREAM_ID, NULL, NULL, NULL, NULL));
-	while (check(aeron_async_add_subscription_poll(&subscription, pending)) == 0) {
+	(void)check(aeron_fragment_assembler_create(&s->assembler, on_message, s));
+	(void)check(
+		aeron_async_add_subscription(&pending, client, uri, s->id, NULL, NULL, NULL, NULL));
+	while (check(aeron_async_add_subscription_poll(&s->subscription, pending)) == 0) {
 		run_all();
 	}
 }
 
-static void publish(const char *uri)
+static void publish(struct stream *s, const char *uri)
 {
 	aeron_async_add_exclusive_publication_t *pending;
 
-	(void)check(aeron_async_add_exclusive_publication(&pending, client, uri, STREAM_ID));
-	while (check(aeron_async_add_exclusive_publication_poll(&publication, pending)) == 0) {
+	(void)check(aeron_async_add_exclusive_publication(&pending, client, uri, s->id));
+	while (check(aeron_async_add_exclusive_publication_poll(&s->publication, pending)) == 0) {
 		run_all();
 	}
 }
@@ -109,7 +119,7 @@ static void add_destinations(const char *list)
 	for (char *rest = uris; rest != NULL;) {
 		aeron_async_destination_t *pending;
 		(void)check(aeron_exclusive_publication_async_add_destination(
-			&pending, client, publication, strsep(&rest, ",")));
+			&pending, client, timed.publication, strsep(&rest, ",")));
 		while (check(aeron_exclusive_publication_async_destination_poll(pending)) == 0) {
 			run_all();
 		}
@@ -117,28 +127,19 @@ static void add_destinations(const char *list)
 	free(uris);
 }
 
-void contender_open(void)
+static void await_subscriber(const struct stream *s)
 {
-	if (stream_option("invoker") != NULL) {
-		open_driver();
-	}
-	open_client();
-	subscribe(stream_required("subscribe"));
-	publish(stream_required("publish"));
-	if (stream_option("destinations") != NULL) {
-		add_destinations(stream_required("destinations"));
-	}
-	while (!aeron_exclusive_publication_is_connected(publication)) {
+	while (!aeron_exclusive_publication_is_connected(s->publication)) {
 		run_all();
 	}
 }
 
-bool contender_send(const void *data, size_t len)
+static bool offer(const struct stream *s, const void *data, size_t len)
 {
 	int64_t position;
 
 	do { /* an administrative action is the turn to the next term, which needs no waiting */
-		position = aeron_exclusive_publication_offer(publication, data, len, NULL, NULL);
+		position = aeron_exclusive_publication_offer(s->publication, data, len, NULL, NULL);
 	} while (position == AERON_PUBLICATION_ADMIN_ACTION);
 	if (position < 0 && position != AERON_PUBLICATION_BACK_PRESSURED &&
 		position != AERON_PUBLICATION_NOT_CONNECTED) {
@@ -147,13 +148,65 @@ bool contender_send(const void *data, size_t len)
 	return position > 0;
 }
 
+static bool send_background(const void *data, size_t len)
+{
+	return offer(&background, data, len);
+}
+
+/** The second stream gets the shortest terms that take its messages: eight times their length. */
+static void open_background(void)
+{
+	size_t term_len = 65536;
+	char uri[256];
+
+	while (term_len / 8 < stream_number("background_size")) {
+		term_len *= 2;
+	}
+	(void)snprintf(uri, sizeof uri, "%s|term-length=%zu", stream_required("background_publish"),
+		term_len);
+	subscribe(&background, stream_required("background_subscribe"));
+	publish(&background, uri);
+	await_subscriber(&background);
+	background_open(send_background);
+}
+
+void contender_open(void)
+{
+	if (stream_option("invoker") != NULL) {
+		open_driver();
+	}
+	open_client();
+	subscribe(&timed, stream_required("subscribe"));
+	publish(&timed, stream_required("publish"));
+	if (stream_option("destinations") != NULL) {
+		add_destinations(stream_required("destinations"));
+	}
+	await_subscriber(&timed);
+	if (stream_option("background") != NULL) {
+		open_background();
+	}
+}
+
+bool contender_send(const void *data, size_t len)
+{
+	return offer(&timed, data, len);
+}
+
+static int poll_stream(const struct stream *s)
+{
+	return check(aeron_subscription_poll(
+		s->subscription, aeron_fragment_assembler_handler, s->assembler, FRAGMENTS));
+}
+
 bool contender_poll(void)
 {
 	static uint32_t n_polls;
 	int work = run_driver();
 
-	work += check(aeron_subscription_poll(
-		subscription, aeron_fragment_assembler_handler, assembler, FRAGMENTS));
+	work += poll_stream(&timed);
+	if (background.subscription != NULL) {
+		work += poll_stream(&background);
+	}
 	if (++n_polls % CONDUCTOR_POLLS == 0) {
 		(void)check(aeron_main_do_work(client));
 	}

@@ -6,6 +6,7 @@
  * kernel loop its multicasts back, for other nodes on the same host. The option watcher is the path
  * of coronet-watch. With the option safe, messages are SAFE.
  */
+#include "perf/stream/background.h"
 #include "perf/stream/stream.h"
 
 #include <coronet/coronet.h>
@@ -14,8 +15,14 @@
 #define BATCH    512u
 #define SLEEP_MS 10
 
-static coronet_group_t group;
-static uint32_t n_members;
+struct group {
+	coronet_group_t handle;
+	uint32_t n_members;
+};
+
+static struct coronet_node *node; /* NULL: the groups are the daemon's */
+static struct group timed, background;
+static bool has_background;
 static enum coronet_guarantee guarantee;
 
 static void check(cs_error_t rc, const char *call)
@@ -25,7 +32,7 @@ static void check(cs_error_t rc, const char *call)
 	}
 }
 
-static void join(void)
+static void open_node(void)
 {
 	struct coronet_node_options options = {.size = sizeof options,
 		.config_file = stream_option("conf"),
@@ -33,64 +40,90 @@ static void join(void)
 		.engine_dir = stream_option("engines"),
 		.watcher = stream_option("watcher") != NULL,
 		.watcher_program = stream_option("watcher")};
-	struct coronet_node *node;
 	char why[512];
 
-	if (options.config_file == NULL) {
-		check(coronet_join("stream", &group), "coronet_join");
-	} else if (coronet_node_open(&options, &node, why, sizeof why) == CS_OK) {
-		cs_error_t rc;
-
-		/* On memif there is no link, and so no ring, until the peer has started. Under
-		 * valgrind that can take longer than a join waits. */
-		do {
-			rc = coronet_node_join(node, "stream", &group);
-		} while (rc == CS_ERR_TRY_AGAIN);
-		check(rc, "coronet_node_join");
-	} else {
+	if (coronet_node_open(&options, &node, why, sizeof why) != CS_OK) {
 		stream_fail("coronet_node_open", why);
 	}
 }
 
-void contender_open(void)
+static void join(struct group *g, const char *name)
 {
-	guarantee = stream_option("safe") != NULL ? CORONET_SAFE : CORONET_AGREED;
-	join();
-	while (n_members < stream_number("hosts")) {
+	cs_error_t rc;
+
+	/* On memif there is no link, and so no ring, until the peer has started. Under valgrind
+	 * that can take longer than a join waits. */
+	do {
+		rc = node != NULL ? coronet_node_join(node, name, &g->handle)
+				  : coronet_join(name, &g->handle);
+	} while (node != NULL && rc == CS_ERR_TRY_AGAIN);
+	check(rc, "joining a group");
+	while (g->n_members < stream_number("hosts")) {
 		if (!contender_poll()) {
 			contender_sleep();
 		}
 	}
 }
 
-bool contender_send(const void *data, size_t len)
+static bool send_to(const struct group *g, const void *data, size_t len)
 {
-	cs_error_t rc = coronet_send(group, data, len, guarantee);
+	cs_error_t rc = coronet_send(g->handle, data, len, guarantee);
 
 	check(rc == CS_ERR_TRY_AGAIN ? CS_OK : rc, "coronet_send");
 	return rc == CS_OK;
 }
 
-bool contender_poll(void)
+static bool send_background(const void *data, size_t len)
+{
+	return send_to(&background, data, len);
+}
+
+void contender_open(void)
+{
+	guarantee = stream_option("safe") != NULL ? CORONET_SAFE : CORONET_AGREED;
+	if (stream_option("conf") != NULL) {
+		open_node();
+	}
+	join(&timed, "stream");
+	has_background = stream_option("background") != NULL;
+	if (has_background) {
+		join(&background, "background");
+		background_open(send_background);
+	}
+}
+
+bool contender_send(const void *data, size_t len)
+{
+	return send_to(&timed, data, len);
+}
+
+static inline bool poll_group(struct group *g, void (*received)(const void *data, size_t len))
 {
 	static struct coronet_event events[BATCH];
 	size_t n;
 
-	check(coronet_poll(group, events, BATCH, &n), "coronet_poll");
+	check(coronet_poll(g->handle, events, BATCH, &n), "coronet_poll");
 	for (const struct coronet_event *e = events; e < events + n; e++) {
 		if (e->type == CORONET_VIEW) {
-			if (e->view->n_members < n_members && stream_number("host") == 1) {
+			if (e->view->n_members < g->n_members && stream_number("host") == 1) {
 				stream_fail("the group", "a host has left, and would never answer");
 			}
-			n_members = e->view->n_members;
+			g->n_members = e->view->n_members;
 		} else if (e->type == CORONET_MESSAGE && !e->own) {
-			stream_received(e->data, e->len);
+			received(e->data, e->len);
 		}
 	}
 	return n != 0;
 }
 
+bool contender_poll(void)
+{
+	bool has_worked = has_background && poll_group(&background, background_received);
+
+	return poll_group(&timed, stream_received) || has_worked;
+}
+
 void contender_sleep(void)
 {
-	(void)coronet_wait(group, SLEEP_MS); /* the next poll reports an error */
+	(void)coronet_wait(timed.handle, SLEEP_MS); /* the next poll reports an error */
 }

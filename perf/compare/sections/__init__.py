@@ -3,14 +3,14 @@
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
                       examples, failover, instructions, large, leader, locks, majority, overload,
-                      pacing, rdma_daemons, replicas, service, xdp)
+                      pacing, rdma_daemons, replicas, service, sharing, sharing_hot, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These three come first, so that an interrupted run has the README's tables.
     corosync.DEFAULT, failover.FAILOVER, arrivals.SECTION,
     bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
-    corosync.NETWORK,
+    corosync.NETWORK, sharing.ANSWERS, sharing.RATES, sharing_hot.SECTION,
     aeron.ANSWERS, aeron.RATES, arrivals.HOPS,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
@@ -20,4 +20,4 @@ SECTIONS = {section.name: section for section in (
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
     replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,
-    examples.DISK, bulk_replica.SECTION)}
+    examples.DISK, bulk_replica.SECTION, sharing.WRITES)}

@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from itertools import groupby
 
 import hugepages
 import netns
@@ -14,15 +15,19 @@ from section import (BASELINE, CORONET, HEADLINE_TURNS, P50, P99, Arrivals, Run,
                      Void)
 from sections.bypass import on_memif, two_cpus
 from sections.xdp import HUGEPAGES_MIB, BareDevice
-from stream_load import Aeron, AeronBuild, Contender, Embedded, embedded_kind, schedule
+from stream_load import Aeron, AeronBuild, Contender, Embedded, Words, embedded_kind, schedule
 from testbed import Pair, Setup, Testbed
 
 ROWS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
-        Arrivals((20000, 20000)), Arrivals((5000, 5000), loss=1))
+        Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((8000, 500)),
+        Arrivals((5000, 5000), burst=20), Arrivals((5000, 5000), safe=True),
+        Arrivals((5000, 5000), loss=1))
 SAMPLE_S = 1.0
 LATE, LATER = "later than 1 ms [%]", "more than without loss [%]"
 LOST = "datagrams lost [%]"
-MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]"}
+RARE = "the rarer sender's p50 [us]"
+MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]",
+             RARE: "the rarer sender's p50 [× Aeron's]"}
 AERON = "aeron"
 NODES = {"sockets": "sockets", "xdp": "AF_XDP", "memif": "memif"}
 RINGS = {"hot": "a hot ring", "ordinary": "an ordinary ring"}
@@ -32,7 +37,8 @@ LOSSLESS = ("bare", "memif", "baseline-memif")
 
 
 def title(row: Arrivals) -> str:
-    return f"{row.rates[0]:,} / {row.rates[1]:,}" + f", {row.loss:g} % loss" * bool(row.loss)
+    return (f"{row.rates[0]:,} / {row.rates[1]:,}" + f", bursts of {row.burst}" * (row.burst > 1)
+            + ", SAFE" * row.safe + f", {row.loss:g} % loss" * bool(row.loss))
 
 
 def contenders(run: Run, bed: Testbed, aeron: AeronBuild | None) -> dict[str, Contender]:
@@ -50,26 +56,49 @@ def contenders(run: Run, bed: Testbed, aeron: AeronBuild | None) -> dict[str, Co
     return every
 
 
-def measure(run: Run, contender: Contender, rows: Sequence[Arrivals], turn: int) -> list[Figures]:
+def lines(run: Run, contender: Contender, cases: Sequence[str], turn: int) -> list[dict[str, str]]:
     """From one start. All contenders of a turn get the same times."""
-    contender = replace(contender, more=schedule(turn))
+    contender = replace(contender, more={**contender.more, **schedule(turn)})
     try:
         with contender.prepared((1, 2)):
-            lines = contender.lines(2, [f"{row.rates[0]}/{row.rates[1]}" for row in rows],
-                                    run.seconds(SAMPLE_S))
+            return contender.lines(2, cases, run.seconds(SAMPLE_S))
     finally:
         contender.bed.detach_xdp()
-    return [{P50: int(line["p50_ns"]) / 1e3, P99: int(line["p99_ns"]) / 1e3,
-             LATE: 100 * int(line["late"]) / int(line["timed"])} for line in lines]
+
+
+def options(row: Arrivals) -> Words:
+    """Only Coronet knows SAFE; the others send as always."""
+    return {"burst": row.burst, **({"safe": 1} if row.safe else {})}
+
+
+def times(row: Arrivals, line: dict[str, str]) -> Figures:
+    rarer = line.get(f"host{row.rates.index(min(row.rates)) + 1}_p50_ns")
+    return {P50: int(line["p50_ns"]) / 1e3, P99: int(line["p99_ns"]) / 1e3,
+            **({RARE: int(rarer) / 1e3} if rarer and row.rates[0] != row.rates[1] else {}),
+            LATE: 100 * int(line["late"]) / int(line["timed"])}
+
+
+def measure(run: Run, contender: Contender, rows: Sequence[Arrivals], turn: int) -> list[Figures]:
+    """Neighbouring rows with the same options share a start."""
+    found = []
+    for words, alike in groupby(rows, options):
+        found += lines(run, replace(contender, more=words),
+                       [f"{row.rates[0]}/{row.rates[1]}" for row in alike], turn)
+    return list(map(times, rows, found))
+
+
+def with_multiples(turn: dict[str, Figures], names: dict[str, str]) -> dict[str, Figures]:
+    """A turn's figures, which are by system, and their multiples of Aeron's under these names.
+    They are taken within the turn, so that a drift of the machine cancels out."""
+    aeron = turn.get(AERON, {})
+    return {system: figures | {name: figures[of] / aeron[of] for of, name in names.items()
+                               if aeron.get(of) and system != AERON}
+            for system, figures in turn.items()}
 
 
 def record(run: Run, row: Arrivals, turn: dict[str, Figures]) -> None:
-    """Adds a turn's figures, which are by system. Multiples are taken within the turn, so that a
-    drift of the machine cancels out."""
-    for system, figures in turn.items():
-        multiples = {name: figures[time] / turn[AERON][time] for time, name in MULTIPLES.items()
-                     if AERON in turn and system != AERON}
-        run.sheet.add(title(row), system, {**figures, **multiples})
+    for system, figures in with_multiples(turn, MULTIPLES).items():
+        run.sheet.add(title(row), system, figures)
 
 
 @contextmanager
@@ -148,7 +177,7 @@ def hops(run: Run) -> None:
 
 HOPS = Section("hops", "messages at random times, in the simulator", hops, 10, RINGS)
 SECTION = Section(
-    "arrivals", "messages at random times, one way, beside Aeron", arrivals, 480, {
+    "arrivals", "messages at random times, one way, beside Aeron", arrivals, 780, {
         "bare": "the bare AF_XDP device", AERON: "Aeron, invoker",
         **{PREFIXES[system] + name: f"{of} on {device}" for name, device in NODES.items()
            for system, of in ((BASELINE, "baseline"), (CORONET, "Coronet"))}},

@@ -9,15 +9,16 @@ Row = dict[str, Any]
 
 # The keys that tell the rows of each section apart.
 IDENTITY = {"latency": ("delivery", "rate"), "round_trip": ("peer",),
-            "throughput": ("senders", "bytes"), "durable": ("bytes", "in_flight")}
+            "throughput": ("senders", "bytes"), "durable": ("bytes", "in_flight"),
+            "beside_flood": ("flooder", "delivery")}
 HOST_FACTS = ("version", "ring_size", "transport", "cipher", "driver", "pages", "cpu", "kernel",
               "disk")
 
 
 def identity(results: Row, section: str, row: Row) -> tuple[object, ...]:
     """A peer is known by its place in --hosts, so that two clusters can be compared."""
-    return (section, *(list(results["hosts"]).index(row[key]) if key == "peer" else row[key]
-                       for key in IDENTITY[section]))
+    return (section, *(list(results["hosts"]).index(row[key]) if key in ("peer", "flooder")
+                       else row[key] for key in IDENTITY[section]))
 
 
 def figures(row: Row) -> dict[str, float]:
@@ -42,7 +43,7 @@ class Baseline:
         """Raises ValueError, with the cause, if the file is no such result."""
         self.path = path
         try:
-            results = json.loads(Path(path).read_bytes())
+            results = {"beside_flood": [], **json.loads(Path(path).read_bytes())}  # 0.7.0 has none
             self.started, self.conditions = str(results["started"]), conditions(results)
             self.rows = {identity(results, section, row): figures(row)
                          for section in IDENTITY for row in results[section]}

@@ -33,13 +33,14 @@ class Agent:
         self.creating = threading.Lock()  # of the process and the directory; close() keeps it
         self.writing = threading.Lock()
         self.process: subprocess.Popen[str] | None = None
+        self.flood: subprocess.Popen[str] | None = None  # runs beside the process
         self.directory: str | None = None
         self.environment = dict(os.environ)  # of the process
         self.meter = stalls.Meter()
 
     def work(self) -> None:
         handlers: dict[str, Callable[..., object]] = {
-            "describe": self.describe, "stalls": self.meter.take,
+            "describe": self.describe, "stalls": self.meter.take, "beside": self.run_beside,
             "bench": self.run_bench, "replica": self.start_replica, "writes": self.time_writes}
         while True:
             try:
@@ -58,19 +59,32 @@ class Agent:
         host = inventory.describe(self.bench, directory)
         if inventory.is_corosync(host):
             self.environment["LD_LIBRARY_PATH"] = inventory.corosync_libraries()
-        return host
+        return {**host, "can_flood": True}
+
+    def spawn(self, program: Path, *arguments: str) -> "subprocess.Popen[str]":
+        # The parent-death signal ends the process even if the agent is killed.
+        return subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", str(program), *arguments], text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+            env=self.environment)
 
     def start(self, program: Path, *arguments: str) -> "subprocess.Popen[str]":
         with self.creating:
-            # The parent-death signal ends the process even if the agent is killed.
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", str(program), *arguments], text=True,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                env=self.environment)
+            self.process = self.spawn(program, *arguments)
             return self.process
 
     def run_bench(self, *arguments: str) -> Any:
-        process = self.start(self.bench, "--json", *arguments)
+        return self.report_of(self.start(self.bench, "--json", *arguments))
+
+    def run_beside(self, timed: list[str], flood: list[str]) -> dict[str, Any]:
+        """Two runs of coronet-bench at once."""
+        process = self.start(self.bench, "--json", *timed)
+        with self.creating:
+            self.flood = self.spawn(self.bench, "--json", *flood)
+        return {"timed": self.report_of(process), "flood": self.report_of(self.flood)}
+
+    @staticmethod
+    def report_of(process: "subprocess.Popen[str]") -> Any:
         report, said = process.communicate()
         if process.returncode != 0:
             raise OSError(said.strip().removeprefix("coronet-bench: ")
@@ -107,9 +121,9 @@ class Agent:
 
     def close(self) -> None:
         self.creating.acquire()
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+        for process in filter(None, (self.process, self.flood)):
+            process.kill()
+            process.wait()
         if self.directory:
             shutil.rmtree(self.directory)
 

@@ -7,7 +7,7 @@ from itertools import cycle
 
 import plot
 from baseline import Row
-from steps import LATENCY_BYTES, PERCENTILES, longest_stall_ms, times_baseline
+from steps import FLOOD_BYTES, LATENCY_BYTES, PERCENTILES, longest_stall_ms, times_baseline
 
 STYLE = """
 :root { color-scheme: light dark }
@@ -23,7 +23,8 @@ tr > :first-child, .hosts td { text-align: left }
 HOST_FACTS = {"node": "Node", "version": "Version", "transport": "Transport", "cipher": "Cipher",
               "driver": "Driver", "pages": "Packet buffers", "idle": "totem.idle", "cpu": "CPUs",
               "kernel": "Kernel", "disk": "Disk"}
-TITLES = {"delivery": "delivery", "peer": "peer", "senders": "senders", "bytes": "bytes",
+TITLES = {"flooder": "flood from", "flood_mb_per_second": "its MB/s",
+          "delivery": "delivery", "peer": "peer", "senders": "senders", "bytes": "bytes",
           "in_flight": "in flight", "rate": "offered/s", "per_second": "achieved/s",
           "mb_per_second": "MB/s", "samples": "samples",
           **{key: f"{key.replace('_', '.')} [µs]" for key in PERCENTILES},
@@ -126,6 +127,9 @@ SECTIONS = (
      None),
     ("throughput", "Rates by size", "What the slowest host received. All hosts saw the same order.",
      rate_chart("Payload [MB/s]", "{senders} sending", "bytes", "mb_per_second")),
+    ("beside_flood", "Latency beside a flood",
+     f"As at fixed rates, while one host floods another group with {FLOOD_BYTES:,} bytes a "
+     "message.", None),
     ("durable", "Durable writes",
      "A replica on each host. A write counts once a majority has it on disk." + SCHEDULE,
      rate_chart("Writes a second", "{bytes:,} bytes", "in_flight", "per_second")))

@@ -15,6 +15,10 @@ from remote import Hosts, SuiteError
 # Each percentile, and the least samples that it needs.
 PERCENTILES = {"p50": 1, "p90": 10, "p99": 100, "p99_9": 1000, "p99_99": 10_000, "max": 1}
 LATENCY_BYTES = 64
+FLOOD_BYTES = 65536
+RATE_BESIDE_FLOOD = 1000
+# A flood lasts so many times as long as the messages beside it, whose group may begin later.
+FLOOD_LENGTH = 1.5
 WRITE_BYTES = (128, 4096)
 WRITES_IN_FLIGHT = (1, 16, 256)
 # A rate that the ring cannot carry prolongs its step; by at most this factor.
@@ -58,6 +62,8 @@ def summary(row: Row) -> str:
     parts = [f"{row['per_second']:>11,.0f}/s{times_baseline(row, 'per_second')}",
              *(f"{key} {value:,.0f} us{times_baseline(row, key)}" for key in ("p50", "p99")
                if (value := row.get("latency_us", {}).get(key)))]
+    if flood := row.get("flood_mb_per_second"):
+        parts.append(f"flood {flood:,.1f} MB/s")
     if stall := longest_stall_ms(row):
         parts.append(f"host stall {stall:g} ms")
     if row.get("missed_rate"):
@@ -72,11 +78,12 @@ class Suite:
         self.sender = self.names[0]
         self.deliveries = ["agreed", "safe"]
         self.current: list[str] = []  # hosts after 0.4.0, which have schedules and a stall meter
+        self.flooders: list[str] = []
         self.results: Row = {
             "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "error": None,
             "duration_s": options.duration, "api": options.api, "spin": options.spin, "hosts": {},
             "rates": options.rates, "sizes": options.sizes, "dir": options.dir, "baseline": None,
-            "latency": [], "round_trip": [], "throughput": [], "durable": []}
+            "latency": [], "round_trip": [], "throughput": [], "beside_flood": [], "durable": []}
 
     def plan(self) -> list[tuple[str, str, Callable[[], Row]]]:
         """Each step's key in the results, its title and its function."""
@@ -87,6 +94,8 @@ class Suite:
               for peer in self.names[1:]),
             *(("throughput", f"rate, {size:,} B, {n} sending", partial(self.throughput, n, size))
               for n in sorted({1, len(self.names)}) for size in self.options.sizes),
+            *(("beside_flood", f"latency while {name} floods", partial(self.beside_flood, name))
+              for name in self.flooders),
             *(("durable", f"durable, {size:,} B, {n} in flight", partial(self.durable, size, n))
               for size in WRITE_BYTES for n in WRITES_IN_FLIGHT if not self.options.no_durable)]
 
@@ -107,6 +116,11 @@ class Suite:
         if self.sender not in self.current:
             print(f"The coronet-bench of {self.sender} times round trips and durable writes "
                   "without a schedule, which hides stalls.")
+        if older := [name for name, host in hosts.items() if not host.get("can_flood")]:
+            print(f"The coronet-bench of {older[0]} cannot measure latency beside a flood, so that "
+                  "is left out.")
+        elif len(self.names) > 1:
+            self.flooders = [self.sender, self.names[-1]]
         if options.baseline:
             self.results["baseline"] = options.baseline.describe(self.results)
             for key, (then, now) in self.results["baseline"]["differences"].items():
@@ -156,24 +170,43 @@ class Suite:
     def new_group() -> str:
         return f"coronet-bench-{secrets.token_hex(4)}"
 
-    def bench(self, modes: dict[str, list[str]]) -> dict[str, Row]:
-        """One run of coronet-bench on every host. Those without a mode receive."""
+    def arguments(self, modes: dict[str, list[str]], spin: bool) -> dict[str, list[str]]:
+        """For one run of coronet-bench on every host. Those without a mode receive."""
         options = self.options
         common = [f"--group={self.new_group()}", f"--members={len(self.names)}",
                   f"--api={options.api}", f"--timeout={options.timeout}",
-                  *(["--spin"] if options.spin else [])]
-        return self.hosts.ask({name: ["bench", *modes.get(name, ["receive"]), *common]
-                               for name in self.names}, OVERLOAD_MAX * options.duration)
+                  *(["--spin"] if spin else [])]
+        return {name: [*modes.get(name, ["receive"]), *common] for name in self.names}
+
+    def bench(self, modes: dict[str, list[str]]) -> dict[str, Row]:
+        arguments = self.arguments(modes, self.options.spin)
+        return self.hosts.ask({name: ["bench", *arguments[name]] for name in self.names},
+                              OVERLOAD_MAX * self.options.duration)
 
     def sending(self, mode: str, size: int) -> list[str]:
         return [mode, f"--size={size}", f"--duration={self.options.duration}"]
 
-    def latency(self, delivery: str, rate: int) -> Row:
-        mode = [*self.sending("rate", LATENCY_BYTES), f"--rate={rate}",
+    def paced(self, delivery: str, rate: int) -> list[str]:
+        return [*self.sending("rate", LATENCY_BYTES), f"--rate={rate}",
                 f"--warmup={int(rate * self.options.duration / 10)}",
                 *(["--safe"] if delivery == "safe" else [])]
-        report = self.bench({self.sender: mode})[self.sender]
+
+    def latency(self, delivery: str, rate: int) -> Row:
+        report = self.bench({self.sender: self.paced(delivery, rate)})[self.sender]
         return {"delivery": delivery, **at_rate(rate, timed(report))}
+
+    def beside_flood(self, flooder: str) -> Row:
+        """With safe delivery if the ring has it, because only that must cross the network."""
+        delivery, seconds = self.deliveries[-1], self.options.duration
+        short = self.arguments({self.sender: self.paced(delivery, RATE_BESIDE_FLOOD)},
+                               self.options.spin)
+        flood = self.arguments({flooder: ["throughput", f"--size={FLOOD_BYTES}",
+                                          f"--duration={FLOOD_LENGTH * seconds:.3f}"]}, spin=False)
+        reports = self.hosts.ask({name: ["beside", short[name], flood[name]]
+                                  for name in self.names}, OVERLOAD_MAX * seconds)
+        slowest = min(of["flood"]["received"]["bytes_per_s"] for of in reports.values())
+        return {"flooder": flooder, "delivery": delivery, "flood_mb_per_second": slowest / 1e6,
+                **at_rate(RATE_BESIDE_FLOOD, timed(reports[self.sender]["timed"]))}
 
     def scheduled(self, measure: Callable[[int], Row]) -> Row:
         """A sender that waits for answers sends nothing during a stall, so hardly a sample shows

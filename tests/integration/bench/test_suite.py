@@ -103,7 +103,7 @@ def lab_of(args, kind=netns.Coronet, nodes=NODES):
 
 def whole_run(args):
     with lab_of(args) as lab:
-        lab.ends(lab.start("--duration=0.3", "--rates=1K,40K", "--sizes=64,8K"), 0, r"\[16/16\]")
+        lab.ends(lab.start("--duration=0.3", "--rates=1K,40K", "--sizes=64,8K"), 0, r"\[18/18\]")
         results, page = lab.results()
     expect_equal("nodes", [host["node"] for host in results["hosts"].values()], list(NODES))
     for key, pattern in {"transport": "udpu$", "driver": r"veth \(eth0", "version": r"Coronet \d",
@@ -116,6 +116,10 @@ def whole_run(args):
     for key, rows in {"round_trip": 2, "throughput": 4, "durable": 6}.items():
         expect(len(results[key]) == rows and any(row["per_second"] for row in results[key]),
                f"{key}: {results[key]}")
+    expect_equal("beside a flood", [(row["flooder"], row["samples"], row["flood_mb_per_second"] > 0)
+                                    for row in results["beside_flood"]],
+                 [("n1", 270, True), ("n3", 270, True)])
+    expect("flood from" in page, "the page lacks the latency beside a flood")
     plots = [ElementTree.fromstring(svg) for svg in re.findall(r"(?s)<svg.*?</svg>", page)]
     expect_equal("points", [len(plot.findall("{*}circle")) for plot in plots],
                  [16, 4, sum(row["per_second"] > 0 for row in results["durable"])])
@@ -127,6 +131,7 @@ def one_host_and_baseline(args):
         before = lab.results()[0]
         token = before["hosts"]["n1"]["settings"]["totem.token"]
         before["hosts"]["n1"]["settings"]["totem.token"] = "77"
+        del before["beside_flood"]  # as in a result of 0.7.0
         (lab.dir / "before.json").write_text(json.dumps(before))
         lab.ends(lab.start(*BRIEF, "--sizes=64,1K", "--no-durable",
                            f"--baseline={lab.dir}/before.json"),
@@ -142,13 +147,13 @@ def one_host_and_baseline(args):
 def on_corosync(args):
     with lab_of(args, netns.Corosync, [1, 2]) as lab:
         lab.ends(lab.start(*BRIEF, "--api=native"), 1, "n1: Corosync has no native API")
-        lab.ends(lab.start(*BRIEF), 0, r"(?s)Corosync 3\S+, udpu, veth.*\[ 4/4\]")
+        lab.ends(lab.start(*BRIEF), 0, r"(?s)Corosync 3\S+, udpu, veth.*\[ 6/6\]")
         expect("totem.token" in lab.results()[0]["hosts"]["n2"]["settings"], "no settings")
         lab.cluster.stop(2)
         lab.cluster.nodes[2].kind = netns.Coronet.of_build(args.build)
         lab.cluster.start(2)
         lab.cluster.wait_ring([1, 2])
-        lab.ends(lab.start(*BRIEF), 0, r"(?s)n2: node 2, Coronet.*\[ 4/4\]")
+        lab.ends(lab.start(*BRIEF), 0, r"(?s)n2: node 2, Coronet.*\[ 6/6\]")
 
 
 def daemon_stands_still(args):

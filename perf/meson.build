@@ -69,6 +69,10 @@ executable('flood-load', 'compare/flood_load.c', include_directories: root_inc,
   dependencies: [dep_assert_abort, dep_libcpg])
 executable('delay-line', 'compare/delay_line.c', 'compare/hosts.c', include_directories: root_inc)
 
+# A client of a polling daemon, for the section pinned.
+executable('quiet-client', 'compare/quiet_client.c', include_directories: root_inc,
+  dependencies: [dep_libcoronet, dep_libcpg])
+
 # The contenders of stream/stream.h. Aeron's is compiled by perf/compare/compare.
 stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
 if dep_dpdk.found()

@@ -313,7 +313,7 @@ class Publishing(unittest.TestCase):
         del found["soak"], found["alarms"]
         self.store_and_publish(found)
         self.assertNotIn("Soaks", self.text(publish.FURTHER))
-        del found["apis"], found["neighbours"]
+        del found["apis"], found["neighbours"], found["pinned"]
         self.store_and_publish(found)
         self.assertNotIn("## Clients", self.text(publish.FURTHER))
 

@@ -3,7 +3,7 @@
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
                       examples, failover, instructions, large, leader, locks, majority, overload,
-                      pacing, rdma_daemons, replicas, service, sharing, sharing_hot, xdp)
+                      pacing, pinned, rdma_daemons, replicas, service, sharing, sharing_hot, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These three come first, so that an interrupted run has the README's tables.
@@ -13,7 +13,7 @@ SECTIONS = {section.name: section for section in (
     corosync.NETWORK, sharing.ANSWERS, sharing.RATES, sharing_hot.SECTION,
     aeron.ANSWERS, aeron.RATES, arrivals.HOPS,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
-    clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
+    clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING, pinned.SECTION,
     pacing.PACING, locks.LOCKS,
     failover.LASTING_FAULTS, failover.UNTIDY, failover.RECOVERY, failover.SOAK, failover.ALARMS,
     large.LARGE,

@@ -117,6 +117,9 @@ static uint32_t receive(struct cn_core *c)
 
 		f->refs = 1;
 		if (type_of(f) == CN_WIRE_MCAST) {
+			if (CN_UNLIKELY(c->now >= c->stages.receive.due)) {
+				cn_stages_received(c);
+			}
 			take_frame(c, f);
 		} else {
 			take_unordered(c, f);
@@ -464,6 +467,9 @@ static void count_latencies(struct cn_core *c)
 {
 	struct cn_latency *l = c->conf.latency;
 
+	if (CN_UNLIKELY(c->stages.sampling)) {
+		cn_stages_follow(c);
+	}
 	if (c->totem_stats->rotation_ns != c->token_interval) {
 		c->token_interval = c->totem_stats->rotation_ns;
 		cn_durations_add(&l->token, c->token_interval);

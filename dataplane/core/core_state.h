@@ -9,6 +9,7 @@
 #include "dataplane/core/core.h"
 #include "dataplane/core/latency.h"
 #include "dataplane/core/pacer.h"
+#include "dataplane/core/stages.h"
 #include "dataplane/core/stall.h"
 #include "dataplane/core/stall_meter.h"
 #include "dataplane/totem/wire.h"
@@ -46,6 +47,7 @@ struct cn_core {
 	bool alone;     /**< the ring has one member */
 	bool has_links; /**< the transport has several: a message may come more than once */
 	struct cn_latency_probe probe;
+	struct cn_stages stages;
 	const struct cn_totem_stats *totem_stats;
 	cn_ns token_interval;   /**< the last that was counted */
 	uint64_t offers_before; /**< those that were accepted before the running step */

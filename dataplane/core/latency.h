@@ -2,11 +2,12 @@
 /*
  * The poll core's latency histograms. Messages carry no timestamps, so delivery latency is sampled:
  * the core follows one of its own messages at a time, and looks at it only at the end of a step.
- * A message that is not followed costs one store.
+ * A message that is not followed costs one test. stages.h times the parts of its way.
  */
 #ifndef CN_LATENCY_H
 #define CN_LATENCY_H
 
+#include "dataplane/core/stage_times.h"
 #include "rings/base/durations.h"
 
 #include <stdbool.h>
@@ -22,6 +23,8 @@ struct cn_latency {
 	struct cn_durations delivery;
 	/** Between two visits of the token, or two rounds of a parked one. */
 	struct cn_durations token;
+	/** Zeros in the page of a daemon up to release 0.7.0. */
+	struct cn_stage_times stage[CN_STAGE_N];
 };
 
 enum cn_latency_stage { CN_LATENCY_IDLE, CN_LATENCY_QUEUED, CN_LATENCY_SENT };
@@ -29,7 +32,7 @@ enum cn_latency_stage { CN_LATENCY_IDLE, CN_LATENCY_QUEUED, CN_LATENCY_SENT };
 /** The message that is followed. All zero at first. */
 struct cn_latency_probe {
 	enum cn_latency_stage stage;
-	bool sent;         /**< set by the core at each message that it sends */
+	bool sent;         /**< the core has sent a message since `began` */
 	cn_ns began;       /**< the start of the last sample */
 	uint64_t ring_seq; /**< CN_LATENCY_SENT: of the ring in which it was sent */
 	uint32_t seq;      /**< CN_LATENCY_SENT: the newest frame after the step that sent it */

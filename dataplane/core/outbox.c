@@ -23,7 +23,9 @@ uint32_t cn_outbox_send(struct cn_core *c, uint32_t n)
 	if (n == 0) {
 		return 0;
 	}
-	done = c->conf.transport_ops->tx(c->conf.transport, c->outbox, n);
+	done = CN_UNLIKELY(c->stages.sampling)
+		       ? cn_stages_transmit(c, n)
+		       : c->conf.transport_ops->tx(c->conf.transport, c->outbox, n);
 	cn_assert(done <= n);
 	if (c->pacer.rate_mbit != 0) {
 		cn_pacer_sent(&c->pacer, c->outbox, done, c->now);

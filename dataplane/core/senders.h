@@ -34,6 +34,8 @@ struct cn_senders_page {
 	struct cn_senders senders;
 	struct cn_latency latency;
 } __attribute__((aligned(4096)));
+_Static_assert(
+	sizeof(struct cn_senders_page) == 45056, "readers of other versions find what follows");
 
 /**
  * Replaces the members; those that stay keep their figures.

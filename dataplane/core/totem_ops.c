@@ -96,6 +96,14 @@ static void op_mark(void *env)
 	c->conf.source->mark(c->conf.source_env);
 }
 
+static inline void probe_sent(struct cn_core *c)
+{
+	if (CN_UNLIKELY(!c->probe.sent)) {
+		c->probe.sent = true;
+		cn_stages_framed(c);
+	}
+}
+
 static void op_done(void *env, enum cn_out_set set)
 {
 	struct cn_core *c = env;
@@ -104,7 +112,7 @@ static void op_done(void *env, enum cn_out_set set)
 		c->conf.delivery->sync_sent(c->conf.delivery_env);
 	} else {
 		c->conf.source->sent(c->conf.source_env);
-		c->probe.sent = true;
+		probe_sent(c);
 	}
 }
 
@@ -117,7 +125,7 @@ static void op_done_batch(void *env, struct cn_batch_space *space)
 	} else {
 		c->conf.source->sent(c->conf.source_env);
 	}
-	c->probe.sent = true;
+	probe_sent(c);
 }
 
 static uint32_t op_backlog(void *env, enum cn_out_set set)

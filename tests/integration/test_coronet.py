@@ -33,12 +33,12 @@ def readme(run):
 
 
 def prometheus(run):
-    """Every sample of node 1: {name: (type, value)}. Nothing but samples may be there."""
+    """Every sample of node 1: {name: (type, value)}. Only the stages may be there too."""
     vsrun.wait_for(lambda: "ring.members 3\n" in coronet(run, "stats", "ring."), 60,
                    "the counters show no ring of three")
     text = coronet(run, "stats", "--prometheus")
     samples = {m[0]: (m[1], int(m[3])) for m in SAMPLE.findall(text) if m[0] == m[2]}
-    rest = SAMPLE.sub("", text)
+    rest = SAMPLE.sub("", re.sub(r".*coronet_stage_duration_seconds.*\n", "", text))
     kinds = {name: samples.get(f"coronet_{name}", (None,))[0]
              for name in ("ring_members", "ipc_clients", "ipc_messages_total", "srp_rotation_ns",
                           "memb_continuous_gather", "memb_gather_entered_total")}

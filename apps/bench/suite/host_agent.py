@@ -18,6 +18,7 @@ from queue import SimpleQueue
 from typing import Any
 
 import inventory
+import stages
 import stalls
 
 PREFIX = b"coronet-bench-answer "
@@ -41,6 +42,7 @@ class Agent:
     def work(self) -> None:
         handlers: dict[str, Callable[..., object]] = {
             "describe": self.describe, "stalls": self.meter.take, "beside": self.run_beside,
+            "stages": lambda: stages.read(self.bench),
             "bench": self.run_bench, "replica": self.start_replica, "writes": self.time_writes}
         while True:
             try:

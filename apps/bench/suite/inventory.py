@@ -87,10 +87,15 @@ def is_corosync(host: dict[str, object]) -> bool:
     return str(host["version"]).startswith("Corosync")
 
 
-def coronet_daemon(bench: Path) -> dict[str, object]:
+def coronet_tool(bench: Path) -> Path:
     coronet = bench.with_name("coronet")
     if not coronet.exists():
         coronet = bench.parents[1] / "coronet/coronet"  # in a build directory
+    return coronet
+
+
+def coronet_daemon(bench: Path) -> dict[str, object]:
+    coronet = coronet_tool(bench)
     status = json.loads(output_of(coronet, "status", "--json", "--all"))
     conf = output_of(coronet, "conf", "show")
 
@@ -107,7 +112,7 @@ def coronet_daemon(bench: Path) -> dict[str, object]:
             "transport": transport, "cipher": values(r"totem\.crypto_cipher")[0],
             "driver": ", ".join(drivers) or UNKNOWN,
             "pages": re.findall("hugepages|normal pages", status["memory"])[-1],
-            "memory": status["memory"], "idle": values(r"totem\.idle")[0],
+            "memory": status["memory"], "idle": values(r"totem\.idle")[0], "has_stages": True,
             "settings": dict(re.findall(rf"(?m)^{SETTING} = (.*?) \(", conf))}
 
 

@@ -7,6 +7,7 @@ from itertools import cycle
 
 import plot
 from baseline import Row
+from stages import STAGES
 from steps import FLOOD_BYTES, LATENCY_BYTES, PERCENTILES, longest_stall_ms, times_baseline
 
 STYLE = """
@@ -31,6 +32,8 @@ TITLES = {"flooder": "flood from", "flood_mb_per_second": "its MB/s",
           "stall": "host stall [ms]"}
 SCHEDULE = (" The achieved rate is the most that got through. Latencies are those of a second pass "
             "at the offered rate, from the moment that each was due.")
+STAGE_METHOD = ("Mean / p50 / p99 in µs, of at most one message a millisecond: the wait for the "
+                "token or the window, sending, and from a received burst to the clients' queues.")
 
 
 def cell(value: str | float | None) -> str:
@@ -57,6 +60,22 @@ def table(rows: list[Row]) -> str:
     keys = [key for key in TITLES if key in flat[0]]
     return ("<table>" + table_row((TITLES[key] for key in keys), "th")
             + "".join(table_row(row[key] for key in keys) for row in flat) + "</table>")
+
+
+def stage_cell(figures: Row | None) -> str | None:
+    if figures is None:
+        return None
+    return " / ".join([cell(figures["mean_us"]), *(f"≤{figures[key]:,.10g}" if figures[key] else "–"
+                                                   for key in ("p50_us", "p99_us"))])
+
+
+def stage_table(rows: list[Row]) -> str:
+    """Nothing if no daemon has timed its stages."""
+    lines = [table_row([row["step"], host, *(stage_cell(found.get(stage)) for stage in STAGES)])
+             for row in rows for host, found in row.get("stages", {}).items() if found]
+    return (f"<details><summary>Stages in the daemons</summary><p>{STAGE_METHOD}</p><table>"
+            f"{table_row(['step', 'host', *STAGES], 'th')}{''.join(lines)}</table></details>"
+            if lines else "")
 
 
 def fact(hosts: dict[str, Row], key: str) -> str:
@@ -154,5 +173,5 @@ def render(results: Row) -> str:
     for key, heading, method, draw in SECTIONS:
         if rows := results[key]:
             parts += [f"<h2>{heading}</h2><p>{method}</p>", draw(rows, setup) if draw else "",
-                      table(rows)]
+                      table(rows), stage_table(rows)]
     return "\n".join(parts) + "\n</html>\n"

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from functools import partial
 
+import stages
 from baseline import Row
 from inventory import is_corosync
 from remote import Hosts, SuiteError
@@ -130,6 +131,11 @@ class Suite:
         """Of each host, since the last call."""
         return self.hosts.ask(dict.fromkeys(self.current, ["stalls"]))
 
+    def stage_counters(self) -> dict[str, stages.Counters]:
+        """Of the hosts that have them: Corosync has none, nor has Coronet up to 0.7.0."""
+        return self.hosts.ask({name: ["stages"] for name, host in self.results["hosts"].items()
+                               if host.get("has_stages")})
+
     def run(self) -> None:
         self.prepare()
         plan = self.plan()
@@ -137,9 +143,13 @@ class Suite:
             print(f"[{number:2}/{len(plan)}] {title:<32}", end="", flush=True)
             outcome = " failed"
             try:
+                before = self.stage_counters()
                 self.stalls()
                 row = {**step(), "stalls": self.stalls()}
                 self.check_ring()
+                row["step"] = title
+                row["stages"] = {name: stages.between(before[name], after)
+                                 for name, after in self.stage_counters().items()}
                 if self.options.baseline:
                     row["times_baseline"] = self.options.baseline.ratios(self.results, key, row)
                 self.results[key].append(row)

@@ -94,21 +94,28 @@ void cn_exposition_histogram_family(FILE *out, const char *name, const char *hel
 void cn_exposition_buckets(
 	FILE *out, const char *name, const struct cn_label *labels, const struct cn_durations *d)
 {
-	uint64_t n = 0;
+	cn_exposition_counts(out, name, labels, d->count, cn_durations_bound, d->sum_ns);
+}
 
-	for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
+void cn_exposition_counts(FILE *out, const char *name, const struct cn_label *labels,
+	const uint64_t *count, cn_ns (*bound_of)(uint32_t bucket), cn_ns sum_ns)
+{
+	uint64_t n = 0;
+	cn_ns bound_ns = 0;
+
+	for (uint32_t i = 0; bound_ns != CN_NEVER; i++) {
 		char bound[16] = "+Inf";
 
-		if (cn_durations_bound(i) != CN_NEVER) {
-			(void)snprintf(
-				bound, sizeof bound, "%g", (double)cn_durations_bound(i) / 1e9);
+		bound_ns = bound_of(i);
+		if (bound_ns != CN_NEVER) {
+			(void)snprintf(bound, sizeof bound, "%g", (double)bound_ns / 1e9);
 		}
-		n += d->count[i];
+		n += count[i];
 		print_series(out, name, "_bucket", labels, bound);
 		(void)fprintf(out, "%" PRIu64 "\n", n);
 	}
 	print_series(out, name, "_sum", labels, NULL);
-	(void)fprintf(out, "%.9f\n", (double)d->sum_ns / 1e9);
+	(void)fprintf(out, "%.9f\n", (double)sum_ns / 1e9);
 	print_series(out, name, "_count", labels, NULL);
 	(void)fprintf(out, "%" PRIu64 "\n", n);
 }

@@ -40,6 +40,10 @@ void cn_exposition_histogram_family(FILE *out, const char *name, const char *hel
 void cn_exposition_buckets(
 	FILE *out, const char *name, const struct cn_label *labels, const struct cn_durations *d);
 
+/** The same with other buckets. @param bound_of CN_NEVER for the last of `count`. @role any */
+void cn_exposition_counts(FILE *out, const char *name, const struct cn_label *labels,
+	const uint64_t *count, cn_ns (*bound_of)(uint32_t bucket), cn_ns sum_ns);
+
 /** Writes a whole histogram, in seconds. @param d may be written meanwhile. @role any */
 void cn_exposition_histogram(
 	FILE *out, const char *name, const char *help, const struct cn_durations *d);

@@ -11,6 +11,7 @@ serve_embedded = custom_target('serve_embedded',
 
 serve_deps = [dep_coronet_args, dep_coronet_status, dep_ipc_proto, dep_microhttpd]
 serve_lib = static_library('coronet_serve',
+  '../stats/stages_output.c',
   '../stats/xstats_output.c',
   'cmd_serve.c',
   'documents.c',

@@ -12,6 +12,7 @@
 #include "apps/coronet/serve/metrics_peers.h"
 #include "apps/coronet/serve/metrics_replicas.h"
 #include "apps/coronet/stats/counters.h"
+#include "apps/coronet/stats/stages_output.h"
 #include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "apps/coronet/status/status_text.h"
@@ -70,6 +71,7 @@ static void print_latencies(const struct cn_reader *r, FILE *out)
 		"Time from when a message of this node is next to be sent until this node delivers "
 		"it; sampled.",
 		&r->counters->latency.delivery);
+	cn_stages_output_metrics(&r->counters->latency, "", out);
 	cn_exposition_histogram(out, "token_interval_seconds",
 		"Time between two visits of the token, or two rounds of a parked token.",
 		&r->counters->latency.token);

@@ -7,9 +7,11 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/stats/counters.h"
+#include "apps/coronet/stats/stages_output.h"
 #include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "controlplane/status/status_page.h"
+#include "dataplane/core/senders.h"
 #include "rings/base/clock.h"
 
 #include <inttypes.h>
@@ -46,6 +48,17 @@ static void print_value(void *form, const char *name, enum cn_render_kind kind, 
 static void print_gauge(void *form, const char *name, uint64_t value)
 {
 	print_value(form, name, CN_RENDER_GAUGE, value);
+}
+
+static void print_stages(const struct cn_pages *pages, struct form *f)
+{
+	const struct cn_senders_page *p = cn_pages_find(pages, CN_STATUS_PAGE_COUNTERS, sizeof *p);
+
+	if (p != NULL && f->prometheus) {
+		cn_stages_output_metrics(&p->latency, f->prefix != NULL ? f->prefix : "", stdout);
+	} else if (p != NULL) {
+		cn_stages_output_each(&p->latency, print_value, f);
+	}
 }
 
 /** A status that cannot be read is no failure: the counters of every version can. */
@@ -88,6 +101,7 @@ int cn_cmd_stats(int argc, char **argv)
 		return CN_CMD_FAILED;
 	}
 	cn_counters_each(&pages, print_value, &f);
+	print_stages(&pages, &f);
 	if (f.prometheus && wanted("dpdk.xstats", f.prefix)) {
 		cn_xstats_output_metrics(&pages, stdout);
 	}

@@ -120,6 +120,10 @@ def whole_run(args):
                                     for row in results["beside_flood"]],
                  [("n1", 270, True), ("n3", 270, True)])
     expect("flood from" in page, "the page lacks the latency beside a flood")
+    for host, stage in (("n1", "wait"), ("n1", "send"), ("n2", "receive")):
+        found = results["latency"][0]["stages"][host][stage]
+        expect(10 < found["samples"] < 400 and f"≤{found['p50_us']:,.10g} /" in page,
+               f"{stage} at {host}: {found}")
     plots = [ElementTree.fromstring(svg) for svg in re.findall(r"(?s)<svg.*?</svg>", page)]
     expect_equal("points", [len(plot.findall("{*}circle")) for plot in plots],
                  [16, 4, sum(row["per_second"] > 0 for row in results["durable"])])

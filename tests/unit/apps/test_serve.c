@@ -76,6 +76,16 @@ static void metrics__histogram__cumulative_in_seconds(void **state)
 		     "coronet_delivery_latency_seconds_count 3\n");
 }
 
+static void metrics__stages__labelled_and_from_100_ns(void **state)
+{
+	(void)state;
+	cn_stage_times_add(&page.latency.stage[CN_STAGE_SEND], 150);
+	expect_lines("coronet_stage_duration_seconds_bucket{stage=\"send\",le=\"1e-07\"} 0\n"
+		     "coronet_stage_duration_seconds_bucket{stage=\"send\",le=\"2e-07\"} 1\n");
+	expect_lines("coronet_stage_duration_seconds_sum{stage=\"send\"} 0.000000150\n");
+	expect_lines("coronet_stage_duration_seconds_count{stage=\"wait\"} 0\n");
+}
+
 static void metrics__no_votes_heartbeats_or_knet__no_samples_of_them(void **state)
 {
 	(void)state;
@@ -167,6 +177,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(metrics__name_with_any_bytes__escaped_and_utf8),
 		CASE(metrics__histogram__cumulative_in_seconds),
+		CASE(metrics__stages__labelled_and_from_100_ns),
 		CASE(metrics__no_votes_heartbeats_or_knet__no_samples_of_them),
 		CASE(metrics__knet_link__its_figures),
 		CASE(status__history_wrapped_and_lists_cut__newest_first),

@@ -10,6 +10,8 @@ test('core_members', executable('test_members', 'test_members.c',
   dependencies: dep_world), suite: 'unit')
 test('core_direct', executable('test_direct', 'test_direct.c',
   dependencies: dep_world), suite: 'unit')
+test('core_stages', executable('test_stages', 'test_stages.c',
+  link_args: '-Wl,--wrap=clock_gettime', dependencies: dep_world), suite: 'unit')
 test('core_no_malloc', executable('test_no_malloc', 'test_no_malloc.c',
   link_args: ['-Wl,--wrap=malloc', '-Wl,--wrap=calloc', '-Wl,--wrap=realloc',
     '-Wl,--wrap=aligned_alloc', '-Wl,--wrap=free'],

@@ -22,6 +22,9 @@
 
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
 #define CHECK_NS 2000000u
+/** The coarse clock lags by less than this. A heartbeat further ahead is of another time namespace.
+ */
+#define COARSE_LAG_MAX CN_MS(20)
 /**
  * Room in the submit ring that only calls without a body may take [bytes]. Without a Totem ring
  * messages stay there, and so does all behind them; 250 such calls still get through.
@@ -153,6 +156,21 @@ enum cn_gate cn_conn_gate(const struct cn_conn *c)
 			       : (enum cn_gate)__atomic_load_n(&c->page->gate, __ATOMIC_ACQUIRE);
 }
 
+/**
+ * Does shared memory show that a polling daemon serves this connection? Not with an armed doorbell:
+ * a child that has closed its descriptors must find that out before it consumes the wake-up.
+ */
+static bool is_polled(const struct cn_conn *c, cn_ns coarse_now)
+{
+	/* Relaxed: these words order nothing, and a stale one is read again by the next call. */
+	cn_ns heartbeat =
+		c->page != NULL ? __atomic_load_n(&c->page->heartbeat_ns, __ATOMIC_RELAXED) : 0;
+
+	return heartbeat + CHECK_NS >= coarse_now && heartbeat <= coarse_now + COARSE_LAG_MAX &&
+	       __atomic_load_n(&c->shared->submit.armed, __ATOMIC_RELAXED) == 0 &&
+	       __atomic_load_n(&c->shared->disconnected, __ATOMIC_RELAXED) == 0;
+}
+
 bool cn_conn_is_dead(struct cn_conn *c, bool now)
 {
 	uint64_t at;
@@ -161,7 +179,8 @@ bool cn_conn_is_dead(struct cn_conn *c, bool now)
 		return true;
 	}
 	at = cn_clock_read(CLOCK_MONOTONIC_COARSE);
-	if (now || at - __atomic_load_n(&c->checked_ns, __ATOMIC_RELAXED) > CHECK_NS) {
+	if (now || (at - __atomic_load_n(&c->checked_ns, __ATOMIC_RELAXED) > CHECK_NS &&
+			   !is_polled(c, at))) {
 		struct pollfd p = {.fd = c->fd, .events = 0};
 		int before = cn_cancel_off();
 		int n = poll(&p, 1, 0);

@@ -92,7 +92,7 @@ bool cn_conn_is_shut(const struct cn_conn *c);
 
 /**
  * Whether the daemon is gone or has hung up, or this process has closed the socket. Asks the kernel
- * only now and then.
+ * only now and then, and not while a polling daemon's heartbeat is fresh.
  *
  * @param c   connection
  * @param now ask in any case

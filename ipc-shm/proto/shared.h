@@ -44,6 +44,8 @@ struct cn_shared {
 	struct cn_reply_slot reply[CN_SHARED_PLANES];
 	/** Client to daemon, with the doorbell of `submit`. Unused space in release 0.3.0. */
 	struct cn_spsc_var_ctl direct;
+	/** Set by the daemon before it hangs up, so that its heartbeat does not hide that. */
+	uint32_t disconnected;
 };
 _Static_assert(offsetof(struct cn_shared, deliver) == 6 * CN_CACHE_LINE, "one writer a line");
 _Static_assert(offsetof(struct cn_shared, sleeping) == 12 * CN_CACHE_LINE, "one writer a line");
@@ -91,12 +93,20 @@ struct cn_ipc_stats {
 #undef CN_IPC_STAT
 };
 
+/** How often a polling daemon writes `heartbeat_ns`. */
+#define CN_IPC_HEARTBEAT_NS 500000u
+
 /** The daemon's page; read-only for clients. Written by the data plane alone once it runs. */
 struct cn_ipc_page {
 	uint32_t size; /**< sizeof this struct; the counters follow the gate */
 	uint32_t node; /**< node id */
 	/** enum cn_gate */
 	uint32_t gate __attribute__((aligned(CN_CACHE_LINE)));
+	/**
+	 * CLOCK_MONOTONIC at a recent poll. While it is fresh, a client knows without a system call
+	 * that the daemon runs. It stays 0 in a daemon that may sleep, and up to release 0.7.0.
+	 */
+	uint64_t heartbeat_ns;
 	struct cn_ipc_stats stats __attribute__((aligned(CN_CACHE_LINE)));
 };
 _Static_assert(offsetof(struct cn_ipc_page, gate) == CN_CACHE_LINE, "a line of its own");

@@ -53,13 +53,13 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->owing);
 	cn_list_init(&d->leaving);
 	cn_list_init(&d->reports);
-	d->parked = calloc(conf->n_clients, sizeof *d->parked);
+	d->heartbeat_due = conf->never_sleeps ? 0 : CN_NEVER;
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);
 	d->pool.staging = aligned_alloc(
 		CN_CACHE_LINE, CN_ALIGN_UP((size_t)CN_FLOW_EVENT_MAX, (size_t)CN_CACHE_LINE));
 	d->copy = conf->copy_max == 0 ? NULL : aligned_alloc(8, CN_ALIGN_UP(conf->copy_max, 8u));
-	if (d->parked == NULL || d->slots == NULL || d->pool.staging == NULL ||
-		(d->copy == NULL && conf->copy_max != 0)) {
+	if (cn_idle_clients_init(&d->idle, conf->n_clients) != 0 || d->slots == NULL ||
+		d->pool.staging == NULL || (d->copy == NULL && conf->copy_max != 0)) {
 		goto out;
 	}
 	d->epfd = epoll_create1(EPOLL_CLOEXEC);
@@ -97,7 +97,7 @@ void cn_desk_close(struct cn_desk *d)
 	free(d->pool.staging);
 	free(d->copy);
 	free(d->slots);
-	free(d->parked);
+	cn_idle_clients_fini(&d->idle);
 	free(d);
 }
 
@@ -225,7 +225,7 @@ static void client_gone(struct cn_desk *d, struct cn_client *c)
 		cn_desk_drop(d, c);
 	}
 	if (c->idle_idx != CN_DESK_AWAKE) {
-		cn_desk_wake(d, c);
+		cn_idle_clients_wake(d, c);
 	}
 }
 
@@ -616,5 +616,5 @@ void cn_desk_check(const struct cn_desk *d)
 		parked += c->idle_idx != CN_DESK_AWAKE;
 	}
 	cn_assert(to_send == d->to_send);
-	cn_assert(tight == d->n_tight && parked == d->n_parked);
+	cn_assert(tight == d->n_tight && parked == d->idle.parked.n + d->idle.recent.n);
 }

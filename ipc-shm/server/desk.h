@@ -10,7 +10,8 @@
  *
  * A client is polled while it has traffic. After CN_DESK_PARK_NS without any it is parked: its
  * doorbell is armed, so that it costs next to nothing, and its next request rings. When the data
- * plane sleeps all doorbells are armed.
+ * plane sleeps all doorbells are armed. One that never sleeps does not park its recent senders
+ * (idle_clients.h).
  */
 #ifndef CN_DESK_H
 #define CN_DESK_H
@@ -42,6 +43,7 @@ struct cn_desk_conf {
 	uint32_t copy_max; /**< services get copies of requests, up to this many bytes; 0: they read
 			      the client's memory */
 	uint32_t park_above; /**< idle clients are parked only if there are more clients */
+	bool never_sleeps;   /**< recent senders are not parked, and the page has a heartbeat */
 	/** Of service CN_SERVICE_CPG; NULL: slow clients slow the whole ring. */
 	const struct cn_backpressure_ops *backpressure;
 	const struct cn_batch_ops *batches; /**< of that service too; or NULL */

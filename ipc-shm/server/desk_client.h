@@ -24,6 +24,7 @@ enum cn_desk_due { CN_DESK_DUE_OPENED = 1, CN_DESK_DUE_CUT = 2, CN_DESK_DUE_RELE
 #define CN_DESK_AWAKE UINT32_MAX
 
 struct cn_desk;
+struct cn_idle_set;
 
 struct cn_client {
 	/* Set by the control half before it hands the client over; constant then. */
@@ -58,6 +59,10 @@ struct cn_client {
 	struct cn_list report;  /**< in the list of clients whose lag is to be reported */
 	uint32_t idle_idx;      /**< place in the array of idle clients, or CN_DESK_AWAKE */
 	cn_ns active_ns;        /**< last request */
+
+	struct cn_idle_set *idle_set; /**< the array that `idle_idx` refers to */
+	cn_ns sent_ns;                /**< ranks it among the recent senders; 0: it is none */
+	bool has_sent;                /**< a message or datagram, since `sent_ns` was set */
 
 	struct cn_spsc_var_cons direct;
 	struct cn_spsc_var_cons submit;

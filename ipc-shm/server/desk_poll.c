@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The desk's polling; see desk.h. Clients are in lists by what they need: hot (polled), dirty
- * (something to publish or to release), tight (deliver ring nearly full); parked ones stand in an
- * array. System calls: one byte to a client that rests, and one look at the doorbells after a
+ * (something to publish or to release), tight (deliver ring nearly full); idle_clients.h has the
+ * others. System calls: one byte to a client that rests, and one look at the doorbells after a
  * sleep, or when not all of many parked clients have been looked at for a moment.
  */
 #include "ipc-shm/server/desk_state.h"
@@ -21,16 +21,13 @@
 #define SCAN_TIMED 8u
 /** The same in the direct queue, where each is a packet that the ring waits for. */
 #define DIRECT_MAX 128u
-/** Parked clients that a poll looks at without having been rung. */
-#define PARKED_LOOKS 2u
-/** All of them are looked at in this time, or the doorbells are. */
+/** All parked clients are looked at in this time, or the doorbells are. */
 #define PARKED_ROUND CN_US(100)
 /** Doorbells taken at once. */
 #define RUNG_MAX 64
 /** While a ring is full, or an event is due, the desk looks again after so long. */
 #define RETRY CN_MS(1)
 
-static void park(struct cn_desk *d, struct cn_client *c);
 static CN_ALWAYS_INLINE uint32_t serve(struct cn_desk *d, struct cn_client *c);
 static uint32_t relieve(struct cn_desk *d, struct cn_client *c);
 static CN_NOINLINE uint32_t show_some(struct cn_desk *d, uint32_t max);
@@ -55,37 +52,24 @@ static CN_NOINLINE void take_rung(struct cn_desk *d)
 		if (c != NULL && c->id == ev[i].data.u64) {
 			CN_FIGURE_ADD(d->stats->wakes, 1);
 			if (c->idle_idx != CN_DESK_AWAKE) {
-				cn_desk_wake(d, c);
+				cn_idle_clients_wake(d, c);
 			}
 		}
 	}
 }
 
-/*
- * Looks at a few parked clients. When there are more, their words are in no cache, so this is for
- * polls that have nothing else to do then.
- */
-static CN_NOINLINE uint32_t look_at_parked(struct cn_desk *d)
+/** Serves the idle clients that turn out to have a request. */
+static CN_NOINLINE uint32_t serve_idle(struct cn_desk *d, bool busy)
 {
+	const struct cn_list *served = d->hot.prev;
 	uint32_t work = 0;
 
-	for (uint32_t i = 0; i < PARKED_LOOKS && i < d->n_parked; i++) {
-		const struct cn_desk_parked *p;
+	cn_idle_clients_poll(d, busy);
+	for (struct cn_list *at = served->next; at != &d->hot;) {
+		struct cn_client *c = CN_CONTAINER_OF(at, struct cn_client, hot);
 
-		if (d->parked_at >= d->n_parked) {
-			d->parked_at = 0;
-			d->parked_since = d->now;
-		}
-		p = &d->parked[d->parked_at];
-		/* relaxed: serve() looks again, in order */
-		if (__atomic_load_n(p->published, __ATOMIC_RELAXED) != p->seen ||
-			cn_intake_more_direct(p->c)) {
-			struct cn_client *c = p->c;
-			cn_desk_wake(d, c); /* another one takes its place */
-			work += serve(d, c);
-		} else {
-			d->parked_at++;
-		}
+		at = at->next;
+		work += serve(d, c);
 	}
 	return work;
 }
@@ -136,16 +120,20 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 
 	d->now = now;
 	work = show_all(d);
-	if (d->n_parked > PARKED_LOOKS && now - d->parked_since > PARKED_ROUND) {
-		d->parked_since = now;
+	if (CN_UNLIKELY(now >= d->heartbeat_due)) {
+		d->heartbeat_due = now + CN_IPC_HEARTBEAT_NS;
+		CN_FIGURE_SET(d->conf.page->heartbeat_ns, now);
+	}
+	if (d->idle.parked.n > CN_DESK_PARKED_LOOKS && now - d->idle.parked_since > PARKED_ROUND) {
+		d->idle.parked_since = now;
 		d->rung = true;
 	}
 	if (d->rung) {
 		take_rung(d);
 	}
 	work += serve_hot(d);
-	if (d->n_parked != 0 && (work == 0 || d->n_parked <= PARKED_LOOKS)) {
-		work += look_at_parked(d);
+	if (d->idle.parked.n + d->idle.recent.n != 0) {
+		work += serve_idle(d, work != 0);
 	}
 	d->slow = 0;
 	if (!cn_list_empty(&d->tight) || d->stats->backlog != 0) {
@@ -193,36 +181,9 @@ static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 		cn_desk_finish(d, c);
 	} else if (n == 0 && !c->waiting && !c->deaf && d->now - c->active_ns > CN_DESK_PARK_NS &&
 		   d->stats->clients > d->conf.park_above) {
-		park(d, c);
+		cn_idle_clients_add(d, c);
 	}
 	return (uint32_t)n;
-}
-
-void cn_desk_wake(struct cn_desk *d, struct cn_client *c)
-{
-	uint32_t i = c->idle_idx;
-
-	cn_assert(i < d->n_parked && d->parked[i].c == c);
-	d->parked[i] = d->parked[--d->n_parked];
-	d->parked[i].c->idle_idx = i;
-	c->idle_idx = CN_DESK_AWAKE;
-	c->active_ns = d->now;
-	cn_wake_disarm(&c->doorbell);
-	cn_list_add_tail(&d->hot, &c->hot);
-}
-
-static void park(struct cn_desk *d, struct cn_client *c)
-{
-	cn_wake_arm(&c->doorbell);
-	if (cn_intake_more(c) || cn_intake_more_direct(c)) {
-		cn_wake_disarm(&c->doorbell);
-		return;
-	}
-	cn_list_del(&c->hot);
-	c->idle_idx = d->n_parked;
-	d->parked[d->n_parked++] = (struct cn_desk_parked){
-		.published = &c->shared->submit.published, .seen = c->scan, .c = c};
-	CN_FIGURE_ADD(d->stats->parks, 1);
 }
 
 /* Moves a slow client's events on, and looks at how slow it is. */
@@ -326,6 +287,7 @@ bool cn_desk_arm(void *desk)
 	struct cn_desk *d = desk;
 
 	(void)show_some(d, UINT32_MAX); /* shown is shown */
+	cn_idle_clients_park_all(d);
 	if (d->conf.port != NULL && !cn_port_arm(d->conf.port)) {
 		return false;
 	}

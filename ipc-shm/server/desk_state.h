@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The desk's own state, and what its three files call in each other: desk.c (life, commands, what
- * services ask for), desk_poll.c (polling, sleeping), desk_turn.c (whose message is sent). Nobody
- * else includes this.
+ * services ask for), desk_poll.c (polling, sleeping), desk_turn.c (whose message is sent). Only
+ * they and their parts, such as idle_clients.c, include this.
  */
 #ifndef CN_DESK_STATE_H
 #define CN_DESK_STATE_H
 
 #include "ipc-shm/server/desk.h"
 #include "ipc-shm/server/desk_client.h"
+#include "ipc-shm/server/idle_clients.h"
 #include "ipc-shm/server/intake.h"
 #include "rings/base/limits.h"
 
@@ -16,13 +17,8 @@
 #define CN_DESK_POOL_BASE 16u
 /** Id of the port among the doorbells; no client has it. */
 #define CN_DESK_PORT_ID UINT64_MAX
-
-/** A parked client: what a look at it needs, in one place. */
-struct cn_desk_parked {
-	const uint64_t *published;
-	uint64_t seen;
-	struct cn_client *c;
-};
+/** Parked clients that a poll looks at without having been rung. */
+#define CN_DESK_PARKED_LOOKS 2u
 
 struct cn_desk {
 	struct cn_desk_conf conf;
@@ -43,10 +39,8 @@ struct cn_desk {
 	struct cn_list leaving;
 	struct cn_list reports;
 	uint32_t n_tight;
-	struct cn_desk_parked *parked; /**< [conf.n_clients] */
-	uint32_t n_parked;
-	uint32_t parked_at;       /**< next to be looked at */
-	cn_ns parked_since;       /**< since when some have not been looked at */
+	struct cn_idle_clients idle;
+	cn_ns heartbeat_due;      /**< of conf.page; CN_NEVER: it has none */
 	struct cn_client **slots; /**< [conf.n_clients] */
 
 	struct cn_flow_pool pool;
@@ -102,8 +96,6 @@ void cn_desk_finish(struct cn_desk *d, struct cn_client *c);
 void cn_desk_cut(struct cn_desk *d, struct cn_client *c, enum cn_desk_cut why);
 /** Forgets a client's requests, but for a message that is half in frames. @role owner */
 void cn_desk_drop(struct cn_desk *d, struct cn_client *c);
-/** Takes a client out of the parked ones: it is polled again. @role owner */
-void cn_desk_wake(struct cn_desk *d, struct cn_client *c);
 /** Publishes a client's events, and rings if it rests. @role owner */
 void cn_desk_show_client(struct cn_desk *d, struct cn_client *c);
 /** Sends the events to the control half that could not be sent before. @role owner */

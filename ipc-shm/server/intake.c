@@ -5,6 +5,7 @@
 #include "ipc-shm/server/intake.h"
 
 #include "ipc-shm/proto/native.h"
+#include "ipc-shm/proto/request.h"
 
 #include <errno.h>
 #include <string.h>
@@ -180,6 +181,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			break;
 		}
 		held = false;
+		c->has_sent |= req.type == CN_REQ_CPG_MCAST || req.type == CN_REQ_CPG_PARTIAL_MCAST;
 		n++;
 		if (c->scan != c->submit.published) {
 			n += (int)scan_batch(c, &req, max - (uint32_t)n);
@@ -214,5 +216,6 @@ int cn_intake_direct(struct cn_client *c, uint32_t max)
 		done = cursor;
 	}
 	cn_spsc_var_release(&c->direct, done);
+	c->has_sent = true;
 	return got < 0 ? got : (int)n;
 }

@@ -625,7 +625,7 @@ static void hang_up(struct cn_server *s, struct cn_session *ss, cn_ns now)
 	ss->state = CN_SESSION_GOING;
 	s->n_going++;
 	/* The desk may still want to ring; the client sees the end at once. */
-	(void)shutdown(ss->fd, SHUT_RDWR);
+	cn_session_shut(ss);
 	if (was == CN_SESSION_OPEN && s->conf.ops->closed != NULL) {
 		s->conf.ops->closed(s->conf.env, ss->id, ss->service);
 	}

@@ -36,6 +36,15 @@ struct cn_session *cn_session_new(int fd, uint64_t id, cn_ns now)
 	return s;
 }
 
+void cn_session_shut(struct cn_session *s)
+{
+	struct cn_shared *shared = s->map[CN_ATTACH_SHARED].base;
+
+	/* Relaxed: it only makes the client ask the kernel. */
+	__atomic_store_n(&shared->disconnected, 1, __ATOMIC_RELAXED);
+	(void)shutdown(s->fd, SHUT_RDWR); /* the client may have closed it already */
+}
+
 void cn_session_free(struct cn_session *s)
 {
 	if (s == NULL) {

@@ -137,6 +137,9 @@ CN_MUST_CHECK bool cn_session_take(struct cn_session *s, void *ret, uint32_t len
  */
 void cn_session_reply(struct cn_session *s, uint32_t error, const void *data, uint32_t len);
 
+/** Shows the client, in its memory and on its socket, that it is disconnected. @role control */
+void cn_session_shut(struct cn_session *s);
+
 /** The statistics of a session that is OPEN. @role control */
 void cn_session_figures(const struct cn_session *s, struct cn_server_client *ret);
 

@@ -17,6 +17,7 @@ import groupcheck
 import netns
 import vsrun
 from checks import expect, expect_equal, expect_safe
+from quiet_sender import LIVENESS, POLLING, Sender
 
 sys.path.insert(0, os.path.join(release.ROOT, "apps", "examples"))
 
@@ -145,13 +146,27 @@ def replicas(args):
         return f"{len(books.acknowledged)} acknowledged orders, none lost"
 
 
+def quiet_sender(args):
+    """The release's libraries need not wake a polling daemon. Its libcpg reads no heartbeat, so it
+    still asks the kernel whether the daemon lives."""
+    program = args.old.compile(f"{release.ROOT}/perf/compare/quiet_client.c", LIBRARIES,
+                               "-iquote", release.ROOT)
+    with vsrun.Run(args.build, 1, POLLING, kind=args.new.kind()) as run:
+        run.up()
+        sender = Sender(run.cluster, program, {"LD_LIBRARY_PATH": args.old.libdir})
+        for api, allowed in (("native", set()), ("cpg", LIVENESS)):
+            calls = sender.calls(api, 20, 3)
+            expect(set().union(*calls) <= allowed, f"{api}: {calls}")
+    return "no doorbell"
+
+
 def main():
     args = release.arguments(__doc__)
     # 0.1.0 has none of these.
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version in release.since("0.2.0") if release.is_built(args, version)
-                       for part in (calls, groups, embedded, replicas)])
+                       for part in (calls, groups, embedded, replicas, quiet_sender)])
 
 
 if __name__ == "__main__":

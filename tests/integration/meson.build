@@ -2,6 +2,8 @@
 executable('vsclient', 'programs/vsclient.c', dependencies: dep_libcpg)
 executable('killstep', 'programs/killstep.c', dependencies: dep_libcpg)
 executable('group_calls', 'programs/group_calls.c', dependencies: [dep_libcoronet, dep_libcpg])
+executable('quiet_client', '../../perf/compare/quiet_client.c', include_directories: root_inc,
+  dependencies: [dep_libcoronet, dep_libcpg])
 group_objects = libcoronet.extract_objects(group_core, 'group_daemon.c')
 executable('group_kinds', 'programs/group_kinds.c', dependencies: dep_ipc_client,
   objects: group_objects)

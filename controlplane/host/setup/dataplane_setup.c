@@ -392,6 +392,7 @@ static int open_desk(struct cn_planes *p, uint32_t n_clients)
 		.page = p->ipc.map.base,
 		.port = cn_office_port(p->office),
 		.park_above = p->embedded ? EMBEDDED_UNPARKED : 0,
+		.never_sleeps = idle_of(p->conf) != CN_IDLE_BLOCK,
 		.backpressure = backpressure != NULL ? backpressure->clients : NULL,
 		.batches = cn_cpg_setup_batches(p->loader),
 		.event = desk_event,

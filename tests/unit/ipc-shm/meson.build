@@ -12,7 +12,7 @@ fake_service_lib = static_library('fake_service', 'fake_service.c',
   include_directories: root_inc, dependencies: dep_ipc_server)
 dep_fake_service = declare_dependency(link_with: fake_service_lib,
   dependencies: dep_ipc_server)
-foreach name : ['backpressure', 'desk', 'desk_unparked', 'intake']
+foreach name : ['backpressure', 'desk', 'desk_unparked', 'idle_clients', 'intake']
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_fake_service]), suite: 'unit')
 endforeach
@@ -20,7 +20,7 @@ endforeach
 ipc_client_objects = ipc_client_lib.extract_objects('aside.c', 'assembly.c', 'conn.c', 'dispatch.c',
   'fork.c', 'handle.c', 'lock.c', 'spill.c')
 foreach name, args : {'dispatch': ['-Wl,--wrap=malloc,--wrap=sendmmsg'], 'handle': [],
-    'spill': []}
+    'liveness': [], 'spill': []}
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
     c_args: '-fexceptions', link_args: args,
     objects: ipc_client_objects,

@@ -1,45 +1,52 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The benchmark's link delivers an offloaded batch packet by packet, and its veth in one piece."""
+"""The links on which the benchmark shares a ring are what they claim: a shaped one drops and counts
+what overflows its buffer, and a delayed one takes its time. Both end with their block."""
 
-import argparse
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "perf/compare"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "perf/compare"))
 
 import paths  # noqa: E402, F401 (before the modules that need it)
-import isolate  # noqa: E402
-from testbed import VETH, WIRE, Testbed  # noqa: E402
+import impairments  # noqa: E402
+import vsrun  # noqa: E402
+from checks import expect  # noqa: E402
+from shaping import Place, Shape, shaped  # noqa: E402
+from testbed import Testbed  # noqa: E402
 
-SEGMENTS = 40
-# Both ends ask for offload: 103 is UDP_SEGMENT, 104 UDP_GRO. The receiver prints its first length.
-OPEN = "import socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.settimeout(60)\n"
-RECEIVE = OPEN + ("s.setsockopt(17, 104, 1); s.bind(('', 5499)); print(flush=True)\n"
-                  "print(len(s.recv(65536)))")
-SEND = OPEN + f"s.setsockopt(17, 103, 1000); s.sendto(bytes({SEGMENTS * 1000}), ('%s', 5499))"
-
-
-def first_read(bed, link):
-    """How many segments of a batch the receiver gets by one call."""
-    with bed.linked(link):
-        receiver = bed.cluster.popen(2, [sys.executable, "-c", RECEIVE], stdout=-1, text=True)
-        receiver.stdout.readline()
-        bed.cluster.run(1, [sys.executable, "-c", SEND % bed.address(2)])
-        return int(receiver.communicate()[0]) // 1000
+BURST = """import socket, sys
+out = socket.socket(type=socket.SOCK_DGRAM)
+for _ in range(1000):
+    out.sendto(bytes(1400), (sys.argv[1], 9))"""
+# A closed port refuses a connection after one round trip.
+LEAST_ROUND_TRIP = """import socket, sys, timeit
+print(min(timeit.repeat(lambda: socket.socket().connect_ex((sys.argv[1], 9)), number=1)))"""
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", help="not used")
-    parser.add_argument("--full", action="store_true", help="not used")
-    parser.parse_args()
-    isolate.enter_or_skip()
+def towards_host_2(bed, script):
+    return bed.cluster.run(1, [sys.executable, "-S", "-c", script, bed.address(2)]).stdout
+
+
+def overflow(_args):
     with Testbed(2) as bed:
-        found = [first_read(bed, link) for link in (WIRE, VETH, WIRE)]
-    print(f"segments in the first read, on a wire, a veth and a wire again: {found}")
-    return 0 if found == [1, SEGMENTS, 1] else 1
+        bed.cluster.fix_neighbours()
+        for place, host, is_on_path in ((Place.HOSTS, 1, True), (Place.HOSTS, 2, False),
+                                        (Place.PORTS, 2, True), (Place.PORTS, 1, False)):
+            with shaped(bed.cluster, Shape(place, 1, 30), host) as queues:
+                towards_host_2(bed, BURST)
+                dropped = queues.counts().dropped
+            expect(500 < dropped < 1000 if is_on_path else dropped == 0,
+                   f"{place} of host {host}: {dropped} packets were dropped")
+
+
+def delay(args):
+    with Testbed(2) as bed:
+        with impairments.delayed(bed.cluster, f"{args.build}/perf/delay-line", 100):
+            during = float(towards_host_2(bed, LEAST_ROUND_TRIP))
+        after = float(towards_host_2(bed, LEAST_ROUND_TRIP))
+    expect(after < 0.05 and 0.1 <= during < 0.2, f"round trips of {during} s, and then {after} s")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    vsrun.parts(vsrun.arguments(__doc__), [("a buffer overflows", overflow), ("a delay", delay)])

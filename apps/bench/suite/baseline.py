@@ -43,7 +43,8 @@ class Baseline:
         """Raises ValueError, with the cause, if the file is no such result."""
         self.path = path
         try:
-            results = {"beside_flood": [], **json.loads(Path(path).read_bytes())}  # 0.7.0 has none
+            results = json.loads(Path(path).read_bytes())
+            results.setdefault("beside_flood", [])  # a result of 0.7.0 lacks it
             self.started, self.conditions = str(results["started"]), conditions(results)
             self.rows = {identity(results, section, row): figures(row)
                          for section in IDENTITY for row in results[section]}

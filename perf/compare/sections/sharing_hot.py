@@ -20,8 +20,9 @@ SHORT = "2000/0"
 LOADS: dict[str, Words] = {
     "a flood": {"background_size": 65536, "background_rate": 0},
     "20 of 1 MB a second": {"background_size": 1000000, "background_rate": 20}}
-ROWS = {f"{load}, {whose} host": {**words, "background": host}
-        for load, words in LOADS.items() for whose, host in (("other", 2), ("own", 1))}
+ROWS: dict[str, Words] = {
+    f"{load}, {whose} host": {**words, "background": host}
+    for load, words in LOADS.items() for whose, host in (("other", 2), ("own", 1))}
 MULTIPLES = {**arrivals.MULTIPLES, FLOOD: "the flood [× Aeron's]"}
 
 

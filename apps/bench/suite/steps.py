@@ -145,7 +145,7 @@ class Suite:
             try:
                 before = self.stage_counters()
                 self.stalls()
-                row = {**step(), "stalls": self.stalls()}
+                row: Row = {**step(), "stalls": self.stalls()}
                 self.check_ring()
                 row["step"] = title
                 row["stages"] = {name: stages.between(before[name], after)

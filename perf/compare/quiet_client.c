@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A client that sends 64 bytes after each pause, and spins until it has them back. It prints the
- * medians of the call and of the round trip [ns]. It uses only what every release since 0.2.0 has.
+ * medians of the call, of the round trip and of time_loads() [ns]. It uses only what every release
+ * since 0.2.0 has.
  *
  *     quiet-client native|cpg SAMPLES PAUSE_US LISTENERS SENDERS [traced]
  *
@@ -23,6 +24,9 @@
 #define SAMPLES_MAX 1000000u
 /** Time for the daemon to find the other handles idle. */
 #define SETTLE CN_MS(20)
+/** Of time_loads(). */
+#define LOADS        30u
+#define LOAD_SAMPLES 21u
 
 static char payload[64];
 static bool native;
@@ -123,6 +127,31 @@ static void mark_trace(void)
 	}
 }
 
+/**
+ * Times dependent loads from private pages after the same pause. A CPU that is shared with other
+ * guests loses its caches meanwhile, and then any program is slow after a pause.
+ */
+static cn_ns time_loads(cn_ns pause_ns)
+{
+	/* Volatile keeps the loads. Each row begins in another page and another cache set. */
+	static volatile uint8_t next[LOADS][4096 + 64];
+	cn_ns samples[LOAD_SAMPLES];
+
+	for (uint32_t i = 0; i < LOADS; i++) {
+		next[i][0] = (uint8_t)((i + 7) % LOADS);
+	}
+	for (uint32_t i = 0; i < LOAD_SAMPLES; i++) {
+		cn_ns began;
+
+		pause_for(pause_ns);
+		began = cn_clock_now();
+		for (uint8_t at = next[0][0]; at != 0; at = next[at][0]) {
+		}
+		samples[i] = cn_clock_now() - began;
+	}
+	return percentile(samples, LOAD_SAMPLES, 50);
+}
+
 static void measure(uint64_t handle, size_t n, cn_ns pause_ns)
 {
 	static cn_ns call[SAMPLES_MAX];
@@ -141,8 +170,8 @@ static void measure(uint64_t handle, size_t n, cn_ns pause_ns)
 		await_delivery(handle);
 		round_trip[i] = cn_clock_now() - began;
 	}
-	(void)printf("%" PRIu64 " %" PRIu64 "\n", percentile(call, n, 50),
-		percentile(round_trip, n, 50));
+	(void)printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", percentile(call, n, 50),
+		percentile(round_trip, n, 50), traced ? 0 : time_loads(pause_ns));
 }
 
 int main(int argc, char **argv)

@@ -14,6 +14,7 @@ from sections.clients import allow_many_handles
 from testbed import Setup, Testbed
 
 APIS = {"libcoronet": "native", "libcpg": "cpg"}
+FIGURES = ("the call [us]", "the round trip [us]", "30 loads [us]")
 SAMPLE_S = 0.3
 BUSY_US = 3  # about what a sample takes without a pause
 
@@ -40,8 +41,8 @@ def pinned(run: Run) -> None:
                 load.listeners, load.senders]
         totem = {"idle": "spin", "poll_core": daemon_cpu}
         with bed.ring(Setup(netns.Coronet.of_build(build), totem=totem, realtime=False), [1]):
-            call, round_trip = map(int, bed.cluster.run(1, list(map(str, argv))).stdout.split())
-        return {"the call [us]": call / 1e3, "the round trip [us]": round_trip / 1e3}
+            medians = bed.cluster.run(1, list(map(str, argv))).stdout.split()
+        return {figure: int(ns) / 1e3 for figure, ns in zip(FIGURES, medians)}
 
     two_cpus()
     allow_many_handles()
@@ -56,6 +57,6 @@ def pinned(run: Run) -> None:
                                    partial(measure, build, api, load))
 
 
-SECTION = Section("pinned", "a client of a spinning daemon, busy and after a pause", pinned, 60,
+SECTION = Section("pinned", "a client of a spinning daemon, busy and after a pause", pinned, 90,
                   {system: DAEMONS[system] for system in (BASELINE, CORONET)},
                   (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)

@@ -14,12 +14,15 @@ static cn_ns read_clock(const struct cn_core *c)
 	return c->reads_clock ? cn_clock_now() : c->now;
 }
 
+/** The histograms may be in no cache, so they are written when the step's messages are out. */
 static void record(struct cn_core *c, enum cn_stage stage, cn_ns duration)
 {
-	cn_stage_times_add(&c->conf.latency->stage[stage], duration);
+	c->stages.has_ended[stage] = true;
+	c->stages.duration[stage] = duration;
+	c->stages.sampling = true;
 }
 
-void cn_stages_framed(struct cn_core *c)
+CN_NOINLINE void cn_stages_framed(struct cn_core *c)
 {
 	const struct cn_ring *r = cn_totem_ring(c->totem);
 
@@ -30,11 +33,10 @@ void cn_stages_framed(struct cn_core *c)
 	if (c->stages.send.state == CN_STAGES_SEND_IDLE && r != NULL) {
 		c->stages.send = (struct cn_stages_send){
 			.state = CN_STAGES_SEND_FRAMED, .after_seq = r->high_seq};
-		c->stages.sampling = true;
 	}
 }
 
-void cn_stages_received(struct cn_core *c)
+CN_NOINLINE void cn_stages_received(struct cn_core *c)
 {
 	struct cn_stages_receive *s = &c->stages.receive;
 	const struct cn_ring *r = cn_totem_ring(c->totem);
@@ -69,7 +71,7 @@ static uint32_t find_frame(const struct cn_core *c)
 	return UINT32_MAX;
 }
 
-uint32_t cn_stages_transmit(struct cn_core *c, uint32_t n)
+CN_NOINLINE uint32_t cn_stages_transmit(struct cn_core *c, uint32_t n)
 {
 	struct cn_stages *s = &c->stages;
 	const uint32_t idx = find_frame(c);
@@ -124,7 +126,7 @@ static void follow_receive(struct cn_core *c)
 	}
 }
 
-void cn_stages_follow(struct cn_core *c)
+CN_NOINLINE void cn_stages_follow(struct cn_core *c)
 {
 	struct cn_stages *s = &c->stages;
 
@@ -133,6 +135,12 @@ void cn_stages_follow(struct cn_core *c)
 	}
 	if (s->send.state != CN_STAGES_SEND_IDLE) {
 		follow_send(c);
+	}
+	for (uint32_t i = 0; i < CN_STAGE_N; i++) {
+		if (s->has_ended[i]) {
+			s->has_ended[i] = false;
+			cn_stage_times_add(&c->conf.latency->stage[i], s->duration[i]);
+		}
 	}
 	s->sampling =
 		s->send.state != CN_STAGES_SEND_IDLE || s->receive.state != CN_STAGES_RECEIVE_IDLE;

@@ -6,7 +6,7 @@
 #ifndef CN_STAGES_H
 #define CN_STAGES_H
 
-#include "rings/base/time.h"
+#include "dataplane/core/stage_times.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,9 +31,11 @@ struct cn_stages_receive {
 
 /** All zero at first. */
 struct cn_stages {
-	bool sampling; /**< one of the two is not idle */
+	bool sampling; /**< a sample is under way, or has ended in this step */
 	struct cn_stages_send send;
 	struct cn_stages_receive receive;
+	bool has_ended[CN_STAGE_N]; /**< in this step */
+	cn_ns duration[CN_STAGE_N]; /**< of those */
 };
 
 /** The message that the probe follows, if any, is in a frame now. @role data */

@@ -168,14 +168,15 @@ static void step__ring_ends_before_sending_and_delivery__no_samples_of_them(void
 }
 
 /** A step with requests reads the clock once anyway, and the delivery's sample once more. */
-static void step__a_thousand_messages_in_an_interval__five_more_reads_of_the_clock(void **state)
+static void step__100000_messages_a_second__five_clock_reads_in_each_interval(void **state)
 {
 	(void)state;
+	step_after(CN_LATENCY_INTERVAL, 1);
 	n_clock_reads = 0;
-	for (uint32_t i = 0; i < 1000; i++) {
-		step_after(i == 0 ? CN_LATENCY_INTERVAL : CN_US(1), 1);
+	for (uint32_t i = 0; i < 10000; i++) {
+		step_after(CN_US(10), 1);
 	}
-	assert_int_equal(n_clock_reads, 1000 + 1 + 5);
+	assert_int_equal(n_clock_reads, 10000 + 100 * (1 + 5));
 }
 
 static void times_add__at_and_above_each_bound__inclusive_from_100_ns(void **state)
@@ -191,7 +192,8 @@ static void times_add__at_and_above_each_bound__inclusive_from_100_ns(void **sta
 	}
 }
 
-int main(void)
+/** An argument selects cases, for tests/perf/test_stage_cost.py. */
+int main(int argc, char **argv)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
@@ -199,9 +201,10 @@ int main(void)
 		CASE(step__full_transport__only_send),
 		CASE(step__blocked_delivery__only_receive),
 		CASE(step__ring_ends_before_sending_and_delivery__no_samples_of_them),
-		CASE(step__a_thousand_messages_in_an_interval__five_more_reads_of_the_clock),
+		CASE(step__100000_messages_a_second__five_clock_reads_in_each_interval),
 		cmocka_unit_test(times_add__at_and_above_each_bound__inclusive_from_100_ns),
 	};
 
+	cmocka_set_test_filter(argc > 1 ? argv[1] : "*");
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

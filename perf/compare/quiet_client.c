@@ -24,6 +24,8 @@
 #define SAMPLES_MAX 1000000u
 /** Time for the daemon to find the other handles idle. */
 #define SETTLE CN_MS(20)
+/** On a busy host each sample can take a time slice. Sampling ends once it is so far behind. */
+#define OVERRUN_MAX CN_SEC(1)
 /** Of time_loads(). */
 #define LOADS        30u
 #define LOAD_SAMPLES 21u
@@ -156,6 +158,7 @@ static void measure(uint64_t handle, size_t n, cn_ns pause_ns)
 {
 	static cn_ns call[SAMPLES_MAX];
 	static cn_ns round_trip[SAMPLES_MAX];
+	const cn_ns end = traced ? CN_NEVER : cn_clock_now() + n * pause_ns + OVERRUN_MAX;
 
 	for (size_t i = 0; i < n; i++) {
 		cn_ns began;
@@ -169,6 +172,9 @@ static void measure(uint64_t handle, size_t n, cn_ns pause_ns)
 		mark_trace();
 		await_delivery(handle);
 		round_trip[i] = cn_clock_now() - began;
+		if (began >= end) {
+			n = i + 1;
+		}
 	}
 	(void)printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", percentile(call, n, 50),
 		percentile(round_trip, n, 50), traced ? 0 : time_loads(pause_ns));

@@ -10,7 +10,6 @@
 #include <netinet/udp.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 /** Assumed if the interface does not say. */
@@ -343,15 +342,16 @@ static int one_message(struct mmsghdr *m, long len)
 	return 1;
 }
 
+/* Sending and receiving call libc, since a preloaded socket library need not replace syscall(). */
 int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n)
 {
 	const struct msghdr *h = &m->msg_hdr;
 
 	if (n != 1 || h->msg_iovlen != 1 || h->msg_controllen != 0) {
-		return (int)syscall(SYS_sendmmsg, fd, m, n, MSG_DONTWAIT);
+		return sendmmsg(fd, m, n, MSG_DONTWAIT);
 	}
-	return one_message(m, syscall(SYS_sendto, fd, h->msg_iov->iov_base, h->msg_iov->iov_len,
-				      MSG_DONTWAIT, h->msg_name, h->msg_namelen));
+	return one_message(m, sendto(fd, h->msg_iov->iov_base, h->msg_iov->iov_len, MSG_DONTWAIT,
+				      h->msg_name, h->msg_namelen));
 }
 
 int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
@@ -361,12 +361,12 @@ int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
 	long len;
 
 	if (n != 1) {
-		return (int)syscall(SYS_recvmmsg, fd, m, n, MSG_DONTWAIT, NULL);
+		return recvmmsg(fd, m, n, MSG_DONTWAIT, NULL);
 	}
 	if (h->msg_controllen != 0) {
-		return one_message(m, syscall(SYS_recvmsg, fd, h, MSG_DONTWAIT));
+		return one_message(m, recvmsg(fd, h, MSG_DONTWAIT));
 	}
-	len = syscall(SYS_recvfrom, fd, h->msg_iov->iov_base, room, MSG_DONTWAIT | MSG_TRUNC,
+	len = recvfrom(fd, h->msg_iov->iov_base, (size_t)room, MSG_DONTWAIT | MSG_TRUNC,
 		h->msg_name, &h->msg_namelen);
 	h->msg_flags = len > room ? MSG_TRUNC : 0;
 	return one_message(m, CN_MIN(len, room));

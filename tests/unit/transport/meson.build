@@ -17,6 +17,12 @@ test('transport_udp_order', executable('test_udp_order', 'test_udp_order.c',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_direct_sockets', executable('test_direct_sockets', 'test_direct_sockets.c',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
+socket_library = []
+foreach call : ['sendto', 'sendmmsg', 'recvfrom', 'recvmsg', 'recvmmsg']
+  socket_library += '-Wl,--wrap=@0@,--defsym=__wrap_@0@=library_call'.format(call)
+endforeach
+test('transport_socket_calls', executable('test_socket_calls', 'test_socket_calls.c',
+  link_args: socket_library, dependencies: [dep_unit, dep_socket]), suite: 'unit')
 test('transport_offload', executable('test_offload', 'test_offload.c',
   dependencies: [dep_unit, dep_core]), suite: 'unit')
 test('transport_registry', executable('test_registry', 'test_registry.c',

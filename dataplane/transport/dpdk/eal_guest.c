@@ -235,31 +235,23 @@ static void drain(uint16_t id)
 	}
 }
 
-/**
- * Some drivers, as tap, keep buffers in a stopped queue, and free them when the queue is set up
- * again, which would hold up the freeing of the pool. DPDK has no call that only releases a queue,
- * but a setup releases the old one before it checks the offloads, and so one with an impossible
- * offload does just that. A configuration without queues would crash the tap of DPDK 24.11.
- */
-static void release_queues(uint16_t id, struct rte_mempool *pool)
+/** Some drivers, as ena, crash if a port is closed while a queue of its configuration is not set
+ * up. A start or a reset that has failed leaves such queues. */
+static void set_up_missing_queues(uint16_t id, struct rte_mempool *pool)
 {
-	const uint64_t impossible = UINT64_C(1) << 63;
-	struct rte_eth_dev_info info;
+	unsigned socket = (unsigned)rte_eth_dev_socket_id(id);
+	uint16_t n_rx = CN_DPDK_DESCRIPTORS;
+	uint16_t n_tx = CN_DPDK_DESCRIPTORS;
+	struct rte_eth_rxq_info rx;
+	struct rte_eth_txq_info tx;
 
-	if (rte_eth_dev_info_get(id, &info) != 0) {
-		return; /* the device is gone */
+	/* Nothing more can be done for a device that refuses these calls. */
+	(void)rte_eth_dev_adjust_nb_rx_tx_desc(id, &n_rx, &n_tx);
+	if (rte_eth_rx_queue_info_get(id, 0, &rx) == -EINVAL) {
+		(void)rte_eth_rx_queue_setup(id, 0, n_rx, socket, NULL, pool);
 	}
-	for (uint16_t q = 0; q < info.nb_rx_queues; q++) {
-		uint16_t n = CN_DPDK_DESCRIPTORS;
-		(void)rte_eth_dev_adjust_nb_rx_tx_desc(id, &n, NULL); /* it has answered just now */
-		(void)rte_eth_rx_queue_setup(
-			id, q, n, 0, &(struct rte_eth_rxconf){.offloads = impossible}, pool);
-	}
-	for (uint16_t q = 0; q < info.nb_tx_queues; q++) {
-		uint16_t n = CN_DPDK_DESCRIPTORS;
-		(void)rte_eth_dev_adjust_nb_rx_tx_desc(id, NULL, &n); /* as above */
-		(void)rte_eth_tx_queue_setup(
-			id, q, n, 0, &(struct rte_eth_txconf){.offloads = impossible});
+	if (rte_eth_tx_queue_info_get(id, 0, &tx) == -EINVAL) {
+		(void)rte_eth_tx_queue_setup(id, 0, n_tx, socket, NULL);
 	}
 }
 
@@ -287,11 +279,9 @@ static void restore(const struct taken *t, struct rte_mempool *pool)
 		mac = t->mac;
 		(void)rte_eth_dev_default_mac_addr_set(t->id, &mac);
 	}
-	/* A ring's queues refer to no pool, and its driver crashes if it is closed without them. */
-	if (!t->is_ring) {
-		release_queues(t->id, pool);
+	if (rte_eth_dev_configure(t->id, 1, 1, &conf) == 0) {
+		set_up_missing_queues(t->id, pool);
 	}
-	(void)rte_eth_dev_configure(t->id, 1, 1, &conf);
 }
 
 void cn_eal_guest_leave(struct rte_mempool *pool)

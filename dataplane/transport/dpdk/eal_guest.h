@@ -27,16 +27,16 @@ CN_MUST_CHECK int cn_eal_guest_join(
 	const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen, uint32_t *ret_line);
 
 /**
- * Borrows a member of a bond that the application has made. It keeps its owner. The bond sets the
- * member's queues up but never releases them, so they would go on referring to the node's pool.
+ * Borrows a member of a bond that the application has made. It keeps its owner. The bond changes
+ * the member's settings, and does not put them back.
  *
  * @role control; before the bond is started
  */
 void cn_eal_guest_borrow_member(uint16_t id);
 
 /**
- * Removes the devices that were probed, and gives the others back: stopped, without queues, filters
- * or an owner. Does nothing unless the node has joined.
+ * Removes the devices that were probed, and gives the others back: stopped, with one pair of
+ * queues, and without filters or an owner. Does nothing unless the node has joined.
  *
  * @param pool that of the ports' receive queues; NULL if no port was opened
  * @role control; before the pools are freed

@@ -158,14 +158,24 @@ def af_xdp(args):
 
 def keeping_buffers(args):
     """A tap keeps buffers in a stopped queue, and a ring hands them back. The node is alone."""
-    for device in ("net_tap0", "net_ring0"):
-        with hosts(args, port={"device": device}) as h:
-            text = h.run(["rounds=3", "messages=0"], [*PLAIN, f"--vdev={device}"])
-            expect(text, r"(?s)(open: [^\n]*port 2 of \"coronet\".*){3}")
+    with hosts(args, port={"device": "net_tap0"}) as h:
+        text = h.run(["rounds=3", "close"], [*PLAIN, "--vdev=net_tap0"])
+        expect(text, r"(?s)\A(?!.*refused: ).*(closed: heap \d+\n).*\1")
     with hosts(args, port={"device": "net_ring0"}) as h:
+        text = h.run(["rounds=3", "messages=0"], [*PLAIN, "--vdev=net_ring0"])
+        expect(text, r"(?s)(open: [^\n]*port 2 of \"coronet\".*){3}")
         h.run(["hold"], [*PLAIN, "--vdev=net_ring0"])
     with hosts(args) as h:
         expect(h.run(["hold"], PLAIN + LEND), r"refused: .*4001 buffers .* are still held")
+
+
+def closed_at_once(args):
+    """The second start fails between taking the port and setting its queues up."""
+    with hosts(args) as h:
+        expect(h.run(["close"], PLAIN + LEND), "A new membership")
+    with hosts(args, port={"device": "net_bonding0,mode=1,member=net_af_packet0",
+                           "speed": 12345}) as h:
+        expect(h.run(["close"], PLAIN + LEND), "refused: .*dpdk.port.speed")
 
 
 def refusals(args):
@@ -270,6 +280,7 @@ if __name__ == "__main__":
         ("the application's own bond", own_bond),
         ("AF_XDP", af_xdp),
         ("drivers that keep buffers", keeping_buffers),
+        ("a port that is closed as it comes back", closed_at_once),
         ("refused ports", refusals),
         ("too little memory", little_memory),
         ("too little memory for LACP", lacp_memory),

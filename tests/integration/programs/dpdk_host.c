@@ -18,6 +18,7 @@
  *     stuck        that reset fails, so close the node a second after the request
  *     hold         keep buffers of the node's beyond its close, as virtio or a ring's far end does
  *     card=PCI     probe that card, lend it twice, use it, and close it
+ *     close        close port 2 after the rounds, without having used it
  *     once         only open and close the node
  *     ended        open the node after rte_eal_cleanup()
  *     bare         only start DPDK and open the node; with wait, wait for a signal instead
@@ -194,18 +195,30 @@ static void require_same(void (*describe)(char *, size_t), const char *before)
 	require(strcmp(before, now) == 0, "DPDK is as before");
 }
 
+/** ena's close dereferences every queue of the port's configuration. */
+static void require_queues(void)
+{
+	struct rte_eth_dev_info info;
+	struct rte_eth_rxq_info rx;
+	struct rte_eth_txq_info tx;
+
+	require(rte_eth_dev_info_get(LENT, &info) == 0, "the lent port answers");
+	for (uint16_t q = 0; q < info.nb_rx_queues; q++) {
+		require(rte_eth_rx_queue_info_get(LENT, q, &rx) != -EINVAL, "no queue is null");
+	}
+	for (uint16_t q = 0; q < info.nb_tx_queues; q++) {
+		require(rte_eth_tx_queue_info_get(LENT, q, &tx) != -EINVAL, "no queue is null");
+	}
+}
+
 /** The other node keeps looking for this one, so a port that works receives something. */
 static void use_lent_port(bool was_given_back)
 {
 	time_t until = time(NULL) + PATIENCE_S;
-	struct rte_eth_rxq_info queue;
 	struct rte_mbuf *m = NULL;
 
 	if (was_given_back) {
-		/* A ring's queue has no pool. */
-		require(rte_eth_rx_queue_info_get(LENT, 0, &queue) == -EINVAL ||
-				rte_eth_dev_allocated("net_ring0") != NULL,
-			"no queue refers to the node's pool");
+		require_queues();
 		app_start_port(lent_port());
 	}
 	while (number("messages=", 1) != 0 && rte_eth_rx_burst(lent_port(), 0, &m, 1) == 0) {
@@ -286,6 +299,21 @@ static void one_round(void)
 	close_node();
 	printf("closed: the pool %s\n",
 		rte_mempool_lookup("coronet_frames") != NULL ? "stays" : "is freed");
+}
+
+/** The application closes the port as it comes back, which frees the buffers in its queues. */
+static void close_lent_port(void)
+{
+	for (size_t round = 0; round < number("rounds=", 1); round++) {
+		if (open_node()) {
+			close_node();
+		}
+		require_queues();
+		printf("closed: heap %zu\n", app_heap(false));
+	}
+	require(rte_eth_dev_close(LENT) == 0, "the lent port closes");
+	const struct rte_mempool *pool = rte_mempool_lookup("coronet_frames");
+	require(pool == NULL || rte_mempool_full(pool), "all buffers are back");
 }
 
 /** In the last round the application has removed the card, and the node probes it. */
@@ -372,6 +400,8 @@ int main(int argc, char **argv)
 	prepare();
 	if (word("hold") != NULL) {
 		hold_buffer();
+	} else if (word("close") != NULL) {
+		close_lent_port();
 	} else if (word("once") != NULL) {
 		require(!open_only() || coronet_node_close(node) == CS_OK, "it closes");
 	} else if (word("card=") != NULL) {

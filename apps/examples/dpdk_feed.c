@@ -56,7 +56,9 @@ static void print_event(const struct coronet_event *e)
 
 static cs_error_t run(uint16_t port, coronet_group_t group)
 {
-	struct rte_mbuf *packet = NULL; /* waits for room in the group */
+	struct rte_mbuf *packets[BURST];
+	uint16_t n_packets = 0;
+	uint16_t n_sent = 0; /* the others wait for space in the group */
 	cs_error_t err = CS_OK;
 
 	while (!stop && (err == CS_OK || err == CS_ERR_TRY_AGAIN)) {
@@ -67,18 +69,23 @@ static cs_error_t run(uint16_t port, coronet_group_t group)
 		for (size_t i = 0; i < n; i++) {
 			print_event(&events[i]);
 		}
-		if (err != CS_OK ||
-			(packet == NULL && rte_eth_rx_burst(port, 0, &packet, 1) == 0)) {
-			continue;
+		if (n_sent == n_packets) {
+			/* A vector driver returns nothing if it is asked for only a few packets. */
+			n_packets = rte_eth_rx_burst(port, 0, packets, BURST);
+			n_sent = 0;
 		}
-		err = coronet_send(
-			group, rte_pktmbuf_mtod(packet, void *), packet->data_len, CORONET_AGREED);
-		if (err == CS_OK) {
-			rte_pktmbuf_free(packet);
-			packet = NULL;
+		while (err == CS_OK && n_sent < n_packets) {
+			struct rte_mbuf *m = packets[n_sent];
+
+			err = coronet_send(
+				group, rte_pktmbuf_mtod(m, void *), m->data_len, CORONET_AGREED);
+			if (err == CS_OK) {
+				rte_pktmbuf_free(m);
+				n_sent++;
+			}
 		}
 	}
-	rte_pktmbuf_free(packet);
+	rte_pktmbuf_free_bulk(packets + n_sent, (unsigned)(n_packets - n_sent));
 	return stop ? CS_OK : err;
 }
 

@@ -272,6 +272,9 @@ void cn_nic_tick(struct cn_dpdk_port *p)
  * no rhythm of the traffic picks them. */
 #define TIMED_POLLS UINT64_C(31)
 
+/** A vector driver may return nothing if it is asked for fewer packets than this. */
+#define VECTOR_MAX 32u
+
 /** The token behind what was sent before it, which lies in the other queue by now. A queue that
  * does not become empty is no ring's: then the token goes first. Only an empty burst shows that the
  * queue is empty, since drivers limit the length of a burst (ixgbe to 32). */
@@ -289,7 +292,8 @@ static CN_NOINLINE uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **r
 		room -= CN_MIN(max, p->n_tokens);
 	}
 	n = rte_eth_rx_burst(p->id, CN_STEER_REST, ret, (uint16_t)room);
-	k = n == 0 || p->token_waits == CN_DPDK_TOKEN_WAITS ? CN_MIN(max - n, p->n_tokens) : 0;
+	bool is_empty = n == 0 && room >= VECTOR_MAX;
+	k = is_empty || p->token_waits == CN_DPDK_TOKEN_WAITS ? CN_MIN(max - n, p->n_tokens) : 0;
 	memcpy(ret + n, p->tokens, k * sizeof *ret);
 	p->n_tokens -= k;
 	memmove(p->tokens, p->tokens + k, p->n_tokens * sizeof *ret);

@@ -25,10 +25,14 @@ class OnCard(netns.CoronetDpdk):
     card = ""
     library = ""
 
-    def argv(self, node):
+    def plugged(self, node):
+        """The command that gives the cards to the program that follows."""
         os.makedirs(card_dir(node), exist_ok=True)
         return ["env", self.preload(self.library), f"CORONET_TEST_CARD={self.card}",
-                f"CORONET_TEST_CARD_DIR={card_dir(node)}", *super().argv(node)]
+                f"CORONET_TEST_CARD_DIR={card_dir(node)}"]
+
+    def argv(self, node):
+        return [*self.plugged(node), *super().argv(node)]
 
 
 def card_dir(node):
@@ -169,6 +173,25 @@ def large_hugepages(args):
         return "512 MiB counted"
 
 
+def example(args):
+    """Every packet that a card gives to dpdk_feed comes out of its group."""
+    count = 45  # more than a burst, and no multiple of a vector
+    send = ("import socket; s = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)\n"
+            f"for _ in range({count}): s.sendto(b'\\xff' * 6 + b'\\2' * 771, ('eth0', 0))")
+    for card in FAMILIES if args.full else ("ice",):
+        model, kind = on_card(args.build, card), netns.Coronet.of_build(args.build)
+        port = model.device + ("_mlx5_bond_0" if card == "mlx5" else "")
+        with netns.Cluster({1: kind, 2: kind}) as c, open(c.nodes[1].log, "wb") as log:
+            node = c.nodes[1]
+            c.popen(1, [*model.plugged(node), f"{args.build}/apps/examples/dpdk_feed",
+                        f"--allow={model.device}", "--no-huge", "--no-shconf", "--no-telemetry",
+                        "--", port, node.conf, kind.engine_dir(node)], stdout=log, stderr=log)
+            c.wait_log(1, "1 members")
+            c.run(2, [sys.executable, "-c", send])
+            vsrun.wait_for(lambda c=c: c.log_text(1).count("received 777 bytes") == count, 30,
+                           f"packets are missing on {card}")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     if not has_dpdk(args.build):
@@ -180,6 +203,7 @@ def main():
             "udpu", 4, {"vlan": 12, "control_priority": 6, "queues": 2}, {"control_dscp": "cs6"})),
         ("reset, one port", reset_one_port),
         ("reset, two ports", reset_two_ports),
+        ("the example", example),
         ("hugepages of 512 MiB", large_hugepages)])
 
 

@@ -3,6 +3,7 @@
  * The table of cards; see cards.h. Each row takes the hardest case of its family. Sources are below
  * drivers/net/ of DPDK 22.11; what has no flow item is listed in doc/guides/nics/features/.
  * Only DPDK 24.11 has the calls for FEC in ice, i40e and sfc, and the rows have them.
+ * A row's vector is the DESCS_PER_LOOP of its driver's widest receive function.
  *
  * The VLAN filter of a virtual function is in its physical function, and always on. A card whose
  * row names no source for it follows RTE_ETH_RX_OFFLOAD_VLAN_FILTER in its vlan_offload_set().
@@ -23,6 +24,7 @@ const struct card cards[CARDS_N] = {
 	 * kernel's traffic unless isolated. mlx5_dev_configure(): MTU. mlx5_rxq_new(): scatter. */
 	{.name = "mlx5",
 		.driver = "mlx5_pci",
+		.vector = 4,
 		.kernel_driver = "mlx5_core",
 		.port_suffix = "_mlx5_bond_0",
 		.vendor = 0x15b3,
@@ -36,6 +38,7 @@ const struct card cards[CARDS_N] = {
 	/* E810. ice_generic_flow.c: a raw item must be the whole pattern. ice_rxtx.h: depth. */
 	{.name = "ice",
 		.driver = "net_ice",
+		.vector = 8,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x8086,
 		.max_rx_desc = 4096,
@@ -46,6 +49,7 @@ const struct card cards[CARDS_N] = {
 	/* X710. i40e_dev_rx_queue_intr_disable(): no WB_ON_ITR. i40e_flow_check_raw_item(). */
 	{.name = "i40e",
 		.driver = "net_i40e",
+		.vector = 8,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x8086,
 		.max_rx_desc = 4096,
@@ -59,6 +63,7 @@ const struct card cards[CARDS_N] = {
 	 * ixgbevf_mbx_process(): the reset event, which only its virtual function raises. */
 	{.name = "ixgbe",
 		.driver = "net_ixgbe",
+		.vector = 4,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x8086,
 		.max_rx_desc = 4096,
@@ -71,6 +76,7 @@ const struct card cards[CARDS_N] = {
 	 * iavf_dev_init(): a random MAC address unless the host has assigned one. */
 	{.name = "iavf",
 		.driver = "net_iavf",
+		.vector = 8,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x8086,
 		.max_rx_desc = 4096,
@@ -108,6 +114,7 @@ const struct card cards[CARDS_N] = {
 	 * bnxt_add_vlan_filter(): the VLAN. */
 	{.name = "bnxt",
 		.driver = "net_bnxt",
+		.vector = 8,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x14e4,
 		.max_rx_desc = 8192,
@@ -119,6 +126,7 @@ const struct card cards[CARDS_N] = {
 	 * VIRTIO_PMD_DEFAULT_GUEST_FEATURES asks for with or without the offload. */
 	{.name = "virtio",
 		.driver = "net_virtio",
+		.vector = 8,
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x1af4,
 		.max_rx_desc = 1024,

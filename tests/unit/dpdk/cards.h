@@ -28,7 +28,8 @@ struct card {
 	uint16_t vendor;
 	uint16_t max_rx_desc;
 	uint16_t max_burst; /**< packets of a receive burst; 0: any */
-	bool bifurcated;    /**< shares port and MTU with the kernel */
+	uint16_t vector; /**< the length of a receive burst is rounded down to a multiple; or 0 */
+	bool bifurcated; /**< shares port and MTU with the kernel */
 	bool fixed_scatter; /**< each packet takes the descriptors of the longest */
 	bool scatter_ring;  /**< with scatter, fills a second ring that is four times as long */
 	bool sfc_buffers;   /**< needs more than a frame's length in a buffer */

@@ -97,6 +97,7 @@ static uint16_t rx_burst(void *queue, struct rte_mbuf **m, uint16_t max)
 	int limit = d->card->max_burst != 0 ? RTE_MIN(max, d->card->max_burst) : max;
 	uint16_t n = 0;
 
+	limit -= d->card->vector != 0 ? limit % d->card->vector : 0;
 	(void)pthread_mutex_lock(&d->lock);
 	fake_require(d->started, "receive burst on a stopped device");
 	for (; n < limit && q->n_out < q->n_visible; n++) {

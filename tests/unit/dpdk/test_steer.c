@@ -64,7 +64,7 @@ static void wire(uint16_t queue, uint32_t len)
 
 static void poll__two_queues__the_token_behind_what_came_before_it(void **state)
 {
-	struct rte_mbuf *m[8];
+	struct rte_mbuf *m[6 + CN_DPDK_BURST];
 
 	(void)state;
 	wire(CN_STEER_TOKEN, 70);
@@ -76,7 +76,7 @@ static void poll__two_queues__the_token_behind_what_came_before_it(void **state)
 	assert_int_equal(m[3]->pkt_len, 103);
 	assert_int_equal(cn_nic_poll(&port, m + 4, 4), 2);
 	assert_false(cn_nic_wait_arm(&port));
-	assert_int_equal(cn_nic_poll(&port, m + 6, 2), 1);
+	assert_int_equal(cn_nic_poll(&port, m + 6, CN_DPDK_BURST), 1);
 	assert_int_equal(m[5]->pkt_len, 105);
 	assert_int_equal(m[6]->pkt_len, 70);
 	rte_pktmbuf_free_bulk(m, 7);
@@ -105,15 +105,19 @@ static uint16_t rounded_burst(void *queue, struct rte_mbuf **m, uint16_t n)
 
 static void poll__driver_rounds_the_burst_down__the_token_comes(void **state)
 {
-	struct rte_mbuf *m[CN_DPDK_BURST];
+	struct rte_mbuf *m[1 + CN_DPDK_BURST];
 
 	(void)state;
 	whole_burst = rte_eth_fp_ops[port.id].rx_pkt_burst;
 	rte_eth_fp_ops[port.id].rx_pkt_burst = rounded_burst;
 	wire(CN_STEER_TOKEN, 70);
+	wire(CN_STEER_REST, 100);
+	assert_int_equal(cn_nic_poll(&port, m, 3), 0); /* this burst does not show the data */
 	assert_int_equal(cn_nic_poll(&port, m, CN_DPDK_BURST), 1);
+	assert_int_equal(cn_nic_poll(&port, m + 1, CN_DPDK_BURST), 1);
+	assert_int_equal(m[1]->pkt_len, 70);
 	rte_eth_fp_ops[port.id].rx_pkt_burst = whole_burst;
-	rte_pktmbuf_free_bulk(m, 1);
+	rte_pktmbuf_free_bulk(m, 2);
 }
 
 int main(void)

@@ -166,6 +166,9 @@ enum cn_conf_fec {
 	CN_CONF_FEC_RS
 };
 
+/** dpdk.port.pause_frames. */
+enum cn_conf_pause { CN_CONF_PAUSE_KEEP, CN_CONF_PAUSE_OFF };
+
 /** One port of the DPDK transport. */
 struct cn_conf_port {
 	bool configured;
@@ -178,6 +181,7 @@ struct cn_conf_port {
 	uint32_t speed_mbps;              /**< 0: the card chooses */
 	bool autoneg;
 	enum cn_conf_fec fec;
+	enum cn_conf_pause pause_frames;
 	int32_t poll_core;
 	enum cn_conf_idle idle;
 	union cn_conf_sockaddr addr, gw; /**< own, with the link's port; gateway, family 0: none */

@@ -630,6 +630,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"dpdk.port.#.fec", WORD("keep|off|auto|baser|rs"), RESTART, PORT(fec), .deflt = "keep",
 		.help = "Forward error correction of the link, which must match the switch's. "
 			"`keep`: as the card has it."},
+	{"dpdk.port.#.pause_frames", WORD("keep|off"), RESTART, PORT(pause_frames), .deflt = "keep",
+		.help = "`off`: the card neither sends nor obeys Ethernet pause frames, which hold "
+			"up the token too. `keep`: as its driver has it."},
 	{"dpdk.port.#.queues", U8, RESTART, PORT(queues), .min = 1, .max = 2, .deflt = "1",
 		.help = "Receive queues. 2: the token has its own, so a burst of other frames "
 			"cannot make the port lose it. If the device cannot recognise tokens "

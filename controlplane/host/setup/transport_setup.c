@@ -81,6 +81,7 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 			.mtu = p->mtu,
 			.speed_mbps = p->speed_mbps,
 			.is_speed_forced = !p->autoneg,
+			.is_pause_off = p->pause_frames == CN_CONF_PAUSE_OFF,
 			.fec = fecs[p->fec],
 			.queues = p->queues,
 			.group = addr_of(&u->conf->link[i].mcast),

@@ -55,6 +55,7 @@ struct cn_dpdk_port_conf {
 	uint32_t mtu;             /**< longest IP packet [bytes] */
 	uint32_t speed_mbps;      /**< of the link; 0: the card chooses */
 	bool is_speed_forced;     /**< that speed is not negotiated */
+	bool is_pause_off;        /**< the card neither sends nor obeys pause frames */
 	enum cn_dpdk_fec fec;
 	struct cn_addr group;   /**< multicast group and port; CN_FORM_MULTICAST */
 	uint8_t queues;         /**< 2: the token has a receive queue of its own; 0, 1: none */

@@ -20,6 +20,10 @@ static const struct cn_dpdk_driver drivers[] = {
 	{.name = "net_mlx4", .kernel_driver = "mlx4_core", .fixed_scatter = true},
 	/* Unlike ice and iavf, i40e does not set WB_ON_ITR in i40e_dev_rx_queue_intr_disable(). */
 	{.name = "net_i40e", .needs_interrupt = true},
+	/* ice_phy_conf_link() takes the card's default for negotiation. */
+	{.name = "net_ice", .always_negotiates = true},
+	/* sfc_fec_capa_check() compares the mode with the speed that the link has now. */
+	{.name = "net_sfc_efx", .fec_before_start = true},
 };
 
 const struct cn_dpdk_driver *cn_drivers_find(const char *name)

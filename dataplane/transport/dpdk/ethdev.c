@@ -448,7 +448,7 @@ static int claim_card(struct cn_dpdk_port *p, const char *device, char *errbuf, 
 	return rc;
 }
 
-/** Finds the device and its cards, and checks that they may be taken and offer the port's speed. */
+/** Finds the device and its cards, checks that they may be taken, and prepares their links. */
 static int claim(
 	struct cn_dpdk_port *p, struct rte_eth_dev_info *info, char *errbuf, uint32_t errlen)
 {
@@ -468,7 +468,7 @@ static int claim(
 		rc = cn_bond_open(p, errbuf, errlen, info);
 	}
 	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
-		rc = cn_phy_check(p->conf, &p->card[i], errbuf, errlen);
+		rc = cn_phy_prepare(p->conf, &p->card[i], errbuf, errlen);
 	}
 	return rc;
 }
@@ -502,8 +502,11 @@ int cn_ethdev_open(
 	choose_offloads(p, &info);
 	rc = p->is_xdp ? start_xdp(p, errbuf, errlen)
 		       : start_filtered(p, info.max_rx_queues, errbuf, errlen);
+	for (uint32_t i = 0; i < p->n_cards && rc != 0; i++) {
+		cn_phy_explain(p->conf, &p->card[i], errbuf, errlen);
+	}
 	for (uint32_t i = 0; i < p->n_cards && rc == 0; i++) {
-		rc = cn_phy_set_fec(p->conf, &p->card[i], errbuf, errlen);
+		rc = cn_phy_apply(p->conf, &p->card[i], errbuf, errlen);
 	}
 	if (rc != 0) {
 		return rc;
@@ -521,18 +524,27 @@ int cn_ethdev_open(
 
 /* Resetting and closing. */
 
-static int reset(uint16_t id)
+static int reset(const struct cn_dpdk_port *p, const struct cn_card *card)
 {
-	int rc = rte_eth_dev_reset(id);
+	char why[WHY_MAX];
+	int rc = rte_eth_dev_reset(card->id);
 
-	return rc == -ENOTSUP ? rte_eth_dev_stop(id) : rc;
+	rc = rc == -ENOTSUP ? rte_eth_dev_stop(card->id) : rc;
+	if (rc != 0) {
+		return rc;
+	}
+	rc = cn_phy_prepare(p->conf, card, why, sizeof why);
+	if (rc != 0) {
+		cn_eal_log_add("%s", why);
+	}
+	return rc;
 }
 
 /** Gives a card that runs again what it has forgotten in its reset. */
 static int restore(const struct cn_dpdk_port *p, struct cn_card *card)
 {
 	char why[WHY_MAX];
-	int rc = cn_phy_set_fec(p->conf, card, why, sizeof why);
+	int rc = cn_phy_apply(p->conf, card, why, sizeof why);
 
 	if (rc != 0) {
 		cn_eal_log_add("%s", why);
@@ -547,7 +559,7 @@ static int restore(const struct cn_dpdk_port *p, struct cn_card *card)
 
 int cn_ethdev_reset(struct cn_dpdk_port *p)
 {
-	int rc = reset(p->id);
+	int rc = reset(p, &p->card[0]);
 
 	if (rc == 0) {
 		rc = configure(p);
@@ -563,7 +575,7 @@ int cn_ethdev_reset(struct cn_dpdk_port *p)
 
 int cn_ethdev_reset_member(struct cn_dpdk_port *p, struct cn_card *card)
 {
-	int rc = reset(card->id);
+	int rc = reset(p, card);
 
 	if (rc == 0) {
 		rc = cn_bond_add(p, card);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Speed and FEC; see phy.h. */
+/* Speed, FEC and pause frames; see phy.h. */
 #include "dataplane/transport/dpdk/phy.h"
 
 #include "dataplane/transport/dpdk/eal_log.h"
@@ -33,15 +33,23 @@ uint32_t cn_phy_link_speeds(const struct cn_dpdk_port_conf *conf)
 int cn_phy_check_shared(
 	const struct cn_dpdk_port_conf *conf, const char *name, char *errbuf, uint32_t errlen)
 {
-	if (conf->speed_mbps == 0 && conf->fec == CN_DPDK_FEC_NONE) {
-		return 0;
+	const struct {
+		bool is_set;
+		const char *name, *option;
+	} keys[] = {{conf->speed_mbps != 0, "speed", "-s"},
+		{conf->fec != CN_DPDK_FEC_NONE, "fec", "--set-fec"},
+		{conf->is_pause_off, "pause_frames", "-A"}};
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(keys); i++) {
+		if (keys[i].is_set) {
+			(void)snprintf(errbuf, errlen,
+				"device %s: the kernel drives its link, so dpdk.port.%s cannot be "
+				"applied: remove the key, and use `ethtool %s`",
+				name, keys[i].name, keys[i].option);
+			return -EINVAL;
+		}
 	}
-	(void)snprintf(errbuf, errlen,
-		"device %s: the kernel drives its link, so dpdk.port.%s cannot be applied: remove "
-		"the key, and use `ethtool %s`",
-		name, conf->speed_mbps != 0 ? "speed" : "fec",
-		conf->speed_mbps != 0 ? "-s" : "--set-fec");
-	return -EINVAL;
+	return 0;
 }
 
 static void list_speeds(uint32_t capa, char *ret, size_t cap)
@@ -59,25 +67,22 @@ static void list_speeds(uint32_t capa, char *ret, size_t cap)
 	}
 }
 
-int cn_phy_check(const struct cn_dpdk_port_conf *conf, const struct cn_card *card, char *errbuf,
-	uint32_t errlen)
+void cn_phy_explain(
+	const struct cn_dpdk_port_conf *conf, const struct cn_card *card, char *text, size_t cap)
 {
-	struct rte_eth_dev_info info = {0};
+	struct rte_eth_dev_info info;
+	size_t at = strlen(text);
 	char offers[128];
 
-	if (rte_eth_dev_info_get(card->id, &info) == 0 &&
-		cn_drivers_find(info.driver_name)->kernel_driver != NULL) {
-		return cn_phy_check_shared(conf, card->name, errbuf, errlen);
-	}
-	if (conf->speed_mbps == 0 || (info.speed_capa & bit_of(conf->speed_mbps)) != 0) {
-		return 0;
+	if (conf->speed_mbps == 0 || rte_eth_dev_info_get(card->id, &info) != 0 ||
+		(info.speed_capa & bit_of(conf->speed_mbps)) != 0) {
+		return;
 	}
 	list_speeds(info.speed_capa, offers, sizeof offers);
-	(void)snprintf(errbuf, errlen,
-		"device %s: dpdk.port.speed is %u Mbit/s, but the card offers %s: change or remove "
-		"the key",
-		card->name, conf->speed_mbps, offers);
-	return -EINVAL;
+	(void)snprintf(text + at, cap - at,
+		"%sdevice %s: dpdk.port.speed is %u Mbit/s, but the card offers %s: change or "
+		"remove the key",
+		at != 0 ? "; " : "", card->name, conf->speed_mbps, offers);
 }
 
 static void list_fec(uint16_t id, char *ret, size_t cap)
@@ -103,14 +108,13 @@ static void list_fec(uint16_t id, char *ret, size_t cap)
 
 /* The card is asked first, and its list only explains a refusal: ice derives the list from the
  * modes for saving energy, and so may leave out what the card can do. */
-int cn_phy_set_fec(
-	const struct cn_dpdk_port_conf *conf, struct cn_card *card, char *errbuf, uint32_t errlen)
+static int set_fec(const struct cn_dpdk_port_conf *conf, const struct cn_card *card, char *errbuf,
+	uint32_t errlen)
 {
 	char offers[256];
 	int rc = conf->fec != CN_DPDK_FEC_NONE ? rte_eth_fec_set(card->id, 1u << (conf->fec - 1))
 					       : 0;
 
-	card->is_link_known = false;
 	if (rc == 0) {
 		return 0;
 	}
@@ -120,6 +124,70 @@ int cn_phy_set_fec(
 		"or remove the key",
 		card->name, cn_dpdk_fec_name(conf->fec), strerrordesc_np(-rc), offers);
 	return rc;
+}
+
+/** The ring works with pause frames too, so a refusal stops no start. */
+static void turn_pause_off(const struct cn_card *card)
+{
+	struct rte_eth_fc_conf pause = {0};
+	int rc = rte_eth_dev_flow_ctrl_get(card->id, &pause); /* drivers check the thresholds too */
+
+	if (rc == 0) {
+		pause.mode = RTE_ETH_FC_NONE;
+		pause.autoneg = 0;
+		rc = rte_eth_dev_flow_ctrl_set(card->id, &pause);
+	}
+	if (rc != 0) {
+		cn_eal_log_add("device %s: its driver refuses dpdk.port.pause_frames (%s): turn "
+			       "them off on the switch",
+			card->name, strerrordesc_np(-rc));
+	}
+}
+
+static const struct cn_dpdk_driver *driver_of(const struct cn_card *card)
+{
+	struct rte_eth_dev_info info;
+
+	return cn_drivers_find(
+		rte_eth_dev_info_get(card->id, &info) == 0 ? info.driver_name : NULL);
+}
+
+int cn_phy_prepare(const struct cn_dpdk_port_conf *conf, const struct cn_card *card, char *errbuf,
+	uint32_t errlen)
+{
+	const struct cn_dpdk_driver *driver = driver_of(card);
+
+	if (driver->kernel_driver != NULL) {
+		return cn_phy_check_shared(conf, card->name, errbuf, errlen);
+	}
+	if (conf->speed_mbps != 0 && bit_of(conf->speed_mbps) == 0) {
+		errbuf[0] = '\0';
+		cn_phy_explain(conf, card, errbuf, errlen);
+		return -EINVAL;
+	}
+	return driver->fec_before_start ? set_fec(conf, card, errbuf, errlen) : 0;
+}
+
+int cn_phy_apply(
+	const struct cn_dpdk_port_conf *conf, struct cn_card *card, char *errbuf, uint32_t errlen)
+{
+	const struct cn_dpdk_driver *driver = driver_of(card);
+	char unlisted[320] = "";
+
+	card->is_link_known = false;
+	cn_phy_explain(conf, card, unlisted, sizeof unlisted);
+	if (unlisted[0] != '\0') {
+		cn_eal_log_add("%s if the link stays down", unlisted);
+	}
+	if (conf->is_speed_forced && driver->always_negotiates) {
+		cn_eal_log_add("device %s: its driver ignores dpdk.port.autoneg: let the switch "
+			       "negotiate if the link stays down",
+			card->name);
+	}
+	if (conf->is_pause_off) {
+		turn_pause_off(card);
+	}
+	return driver->fec_before_start ? 0 : set_fec(conf, card, errbuf, errlen);
 }
 
 /** @return enum cn_dpdk_fec. A card may report `auto` beside the mode that was negotiated. */

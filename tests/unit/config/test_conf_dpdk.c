@@ -210,10 +210,13 @@ static void dpdk__link_keys__read_and_autoneg_needs_a_speed(void **state)
 	assert_true(c.dpdk.port[0].autoneg);
 	assert_int_equal(c.dpdk.port[0].fec, CN_CONF_FEC_KEEP);
 	cn_conf_fini(&c);
-	assert_int_equal(
-		apply(PORT(DEVICE ADDRESS "speed: 25000\nautoneg: no\nfec: rs\n"), &d, &c), 0);
+	assert_int_equal(apply(PORT(DEVICE ADDRESS
+				       "speed: 25000\nautoneg: no\nfec: rs\npause_frames: off\n"),
+				 &d, &c),
+		0);
 	assert_int_equal(c.dpdk.port[0].speed_mbps, 25000);
 	assert_false(c.dpdk.port[0].autoneg);
+	assert_int_equal(c.dpdk.port[0].pause_frames, CN_CONF_PAUSE_OFF);
 	assert_int_equal(c.dpdk.port[0].fec, CN_CONF_FEC_RS);
 	cn_conf_fini(&c);
 	assert_int_not_equal(apply(PORT(DEVICE ADDRESS "autoneg: no\n"), &d, &c), 0);

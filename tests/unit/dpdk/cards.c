@@ -35,7 +35,8 @@ const struct card cards[CARDS_N] = {
 		.vlan = CARD_VLAN_WITH_OFFLOAD,
 		.speeds = TO_100G,
 		.ignores_speed = true},
-	/* E810. ice_generic_flow.c: a raw item must be the whole pattern. ice_rxtx.h: depth. */
+	/* E810. ice_generic_flow.c: a raw item must be the whole pattern. ice_rxtx.h: depth.
+	 * ice_phy_conf_link(): FEC at the start. */
 	{.name = "ice",
 		.driver = "net_ice",
 		.vector = 8,
@@ -45,8 +46,10 @@ const struct card cards[CARDS_N] = {
 		.matches_dscp = true,
 		.vlan = CARD_VLAN_WITH_OFFLOAD,
 		.speeds = TO_100G,
+		.start_clears_fec = true,
 		.fec = FEC_ON},
-	/* X710. i40e_dev_rx_queue_intr_disable(): no WB_ON_ITR. i40e_flow_check_raw_item(). */
+	/* XXV710. i40e_dev_rx_queue_intr_disable(): no WB_ON_ITR. i40e_flow_check_raw_item().
+	 * i40e_dev_info_get(): the speeds. */
 	{.name = "i40e",
 		.driver = "net_i40e",
 		.vector = 8,
@@ -57,7 +60,9 @@ const struct card cards[CARDS_N] = {
 		.matches_dscp = true,
 		.raw = CARD_RAW_RELATIVE,
 		.vlan = CARD_VLAN_WITH_OFFLOAD,
-		.speeds = TO_25G,
+		.speeds = RTE_ETH_LINK_SPEED_25G,
+		.unlisted_speeds = RTE_ETH_LINK_SPEED_10G,
+		.has_pause = true,
 		.fec = FEC_ON},
 	/* 82599. _recv_raw_pkts_vec(): 32 packets. ixgbe_parse_fdir_filter_normal(): the raw item.
 	 * ixgbevf_mbx_process(): the reset event, which only its virtual function raises. */
@@ -68,6 +73,7 @@ const struct card cards[CARDS_N] = {
 		.vendor = 0x8086,
 		.max_rx_desc = 4096,
 		.max_burst = 32,
+		.has_pause = true,
 		.raw = CARD_RAW_ABSOLUTE,
 		.reset = CARD_RESET_EVENT,
 		.vlan = CARD_VLAN_ALWAYS,
@@ -100,13 +106,17 @@ const struct card cards[CARDS_N] = {
 		.reset = CARD_RESET_TIMER,
 		.speeds = TO_100G,
 		.ignores_speed = true},
-	/* Solarflare. sfc_rx_mb_pool_buf_size(), sfc_rx_check_scatter(), EFX_MAC_PDU(). */
+	/* Solarflare. sfc_rx_mb_pool_buf_size(), sfc_rx_check_scatter(), EFX_MAC_PDU().
+	 * sfc_check_conf(): the speed. sfc_fec_capa_check(). */
 	{.name = "sfc",
 		.driver = "net_sfc_efx",
 		.kernel_driver = "vfio-pci",
 		.vendor = 0x1924,
 		.max_rx_desc = 4096,
 		.sfc_buffers = true,
+		.refuses_speed = true,
+		.fec_needs_link = true,
+		.has_pause = true,
 		.speeds = TO_25G,
 		.fec = FEC_ON | 1u << RTE_ETH_FEC_NOFEC},
 	/* Broadcom. bnxt_ring.h: AGG_RING_SIZE_FACTOR and MAX_RX_DESC_CNT. bnxt_rxr.c: the
@@ -121,6 +131,7 @@ const struct card cards[CARDS_N] = {
 		.scatter_ring = true,
 		.vlan = CARD_VLAN_WITH_OFFLOAD,
 		.keeps_vlan = true,
+		.has_pause = true,
 		.speeds = TO_100G},
 	/* virtio-net. The device filters VLANs once VIRTIO_NET_F_CTRL_VLAN is negotiated, which
 	 * VIRTIO_PMD_DEFAULT_GUEST_FEATURES asks for with or without the offload. */

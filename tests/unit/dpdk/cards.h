@@ -45,6 +45,11 @@ struct card {
 	enum card_vlan vlan;
 	bool keeps_vlan; /**< takes a VLAN only while started, restores it, and refuses it twice */
 	uint32_t speeds; /**< RTE_ETH_LINK_SPEED_ bits that it lists */
+	uint32_t unlisted_speeds; /**< those that work too */
+	bool refuses_speed;  /**< any other fails its configuration, instead of being ignored */
+	bool fec_needs_link; /**< once started, it refuses FEC while the link is down */
+	bool start_clears_fec;
+	bool has_pause;     /**< has the calls for pause frames, which are on at first */
 	bool ignores_speed; /**< its driver never reads rte_eth_conf.link_speeds */
 	uint32_t fec; /**< bits of the FEC modes that it can be set to; 0: it has no such calls */
 };

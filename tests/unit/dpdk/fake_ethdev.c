@@ -243,6 +243,10 @@ int rte_eth_dev_configure(uint16_t port_id, uint16_t nb_rx_queue, uint16_t nb_tx
 	struct fake_device *d = &fake_devices[port_id];
 
 	fake_require(!d->started && nb_tx_queue == 1, "configuring a started device");
+	if (d->card->refuses_speed && eth_conf->link_speeds != 0 &&
+		(eth_conf->link_speeds & d->card->speeds) == 0) {
+		return refuse(EINVAL, "no such speed");
+	}
 	d->conf = *eth_conf;
 	d->n_queues = nb_rx_queue;
 	if (!d->card->mtu_by_call) {
@@ -401,6 +405,7 @@ int rte_eth_dev_start(uint16_t port_id)
 	}
 	(void)pthread_mutex_lock(&d->lock);
 	d->intr_fd = d->conf.intr_conf.rxq != 0 ? eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC) : -1;
+	d->fec = d->card->start_clears_fec ? 0 : d->fec;
 	d->started = true;
 	(void)pthread_mutex_unlock(&d->lock);
 	return 0;
@@ -441,6 +446,7 @@ int rte_eth_dev_reset(uint16_t port_id)
 	d->n_queues = 0;
 	d->conf = (struct rte_eth_conf){0};
 	d->fec = 0;
+	d->is_pause_off = false;
 	d->mtu = RTE_ETHER_MTU;
 	if (d->reset_failures != 0) {
 		d->reset_failures--;

@@ -63,6 +63,7 @@ struct fake_device {
 	uint16_t vlan; /**< the one that its filter has; 0: none */
 	uint32_t fec;  /**< the bit of the mode that was set; 0: none */
 	bool broken;   /**< passes nothing until it is reset */
+	bool is_pause_off;
 	bool intr_enabled;
 	int intr_fd;
 	struct fake_queue rx[FAKE_QUEUES];
@@ -78,6 +79,7 @@ struct fake_device {
 	const char *start_error; /**< starting fails and logs this; NULL: it works */
 	uint32_t reset_failures; /**< so many resets fail */
 	bool refuses_vlan;       /**< no VLAN can be added to its filter */
+	bool is_link_down;
 	/* Counters. */
 	uint32_t n_missed;    /**< packets for which a queue had no space */
 	uint32_t n_to_kernel; /**< packets that were left to the kernel */

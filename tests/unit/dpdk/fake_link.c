@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The fake card's link: its VLAN filter, speed and FEC; see fake_ethdev.h.
+ * The fake card's link: its VLAN filter, speed, FEC and pause frames; see fake_ethdev.h.
  */
 #include "tests/unit/dpdk/fake_ethdev.h"
 
@@ -9,6 +9,8 @@
 /** What a link negotiates if the card's driver sets nothing. */
 #define NEGOTIATED_MBPS RTE_ETH_SPEED_NUM_25G
 #define NEGOTIATED_FEC  (1u << RTE_ETH_FEC_BASER)
+/** The threshold for pause frames that a driver has chosen. */
+#define HIGH_WATER 100u
 
 static bool has_offload(const struct fake_device *d)
 {
@@ -45,11 +47,11 @@ int rte_eth_dev_vlan_filter(uint16_t port_id, uint16_t vlan_id, int on)
 int rte_eth_link_get_nowait(uint16_t port_id, struct rte_eth_link *link)
 {
 	const struct fake_device *d = &fake_devices[port_id];
-	bool is_10g =
-		!d->card->ignores_speed && (d->conf.link_speeds & RTE_ETH_LINK_SPEED_10G) != 0;
+	uint32_t speeds = d->conf.link_speeds & (d->card->speeds | d->card->unlisted_speeds);
+	bool is_10g = !d->card->ignores_speed && (speeds & RTE_ETH_LINK_SPEED_10G) != 0;
 
 	fake_require(d->started, "link query on a stopped device");
-	*link = (struct rte_eth_link){.link_status = RTE_ETH_LINK_UP,
+	*link = (struct rte_eth_link){.link_status = !d->is_link_down,
 		.link_speed = is_10g ? RTE_ETH_SPEED_NUM_10G : NEGOTIATED_MBPS};
 	return 0;
 }
@@ -79,6 +81,30 @@ int rte_eth_fec_set(uint16_t port_id, uint32_t fec_capa)
 	if ((fec_capa & d->card->fec) == 0) {
 		return d->card->fec != 0 ? -EINVAL : -ENOTSUP;
 	}
+	if (d->card->fec_needs_link && d->started && d->is_link_down) {
+		return -ENOTSUP;
+	}
 	d->fec = fec_capa;
+	return 0;
+}
+
+int rte_eth_dev_flow_ctrl_get(uint16_t port_id, struct rte_eth_fc_conf *fc_conf)
+{
+	const struct fake_device *d = &fake_devices[port_id];
+
+	*fc_conf = (struct rte_eth_fc_conf){.high_water = HIGH_WATER,
+		.mode = d->is_pause_off ? RTE_ETH_FC_NONE : RTE_ETH_FC_FULL,
+		.autoneg = !d->is_pause_off};
+	return d->card->has_pause ? 0 : -ENOTSUP;
+}
+
+int rte_eth_dev_flow_ctrl_set(uint16_t port_id, struct rte_eth_fc_conf *fc_conf)
+{
+	struct fake_device *d = &fake_devices[port_id];
+
+	if (!d->card->has_pause || fc_conf->high_water != HIGH_WATER) {
+		return d->card->has_pause ? -EINVAL : -ENOTSUP;
+	}
+	d->is_pause_off = fc_conf->mode == RTE_ETH_FC_NONE && fc_conf->autoneg == 0;
 	return 0;
 }

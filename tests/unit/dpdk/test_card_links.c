@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The VLAN filter, the speed and the FEC of each family of cards.h. Arguments: a pattern of the
- * cases to run, which are named FAMILY: CASE.
+ * The VLAN filter, speed, FEC and pause frames of each family of cards.h. Arguments: a pattern of
+ * the cases to run, which are named FAMILY: CASE.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -99,6 +99,7 @@ static void link__no_keys__shown_and_left_alone(void **state)
 	assert_int_equal(x->device->conf.link_speeds, RTE_ETH_LINK_SPEED_AUTONEG);
 	assert_int_equal(x->device->conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER, 0);
 	assert_int_equal(x->device->fec, 0);
+	assert_false(x->device->is_pause_off);
 	assert_shown(x, 25000, x->card->fec != 0 ? CN_DPDK_FEC_BASER : CN_DPDK_FEC_NONE);
 }
 
@@ -109,15 +110,16 @@ static void speed__set__holds_after_a_reset_or_is_explained(void **state)
 
 	x->dpdk.port[0].speed_mbps = 10000;
 	x->dpdk.port[0].is_speed_forced = true;
-	if (x->card->bifurcated || x->card->speeds == 0) {
+	if (x->card->bifurcated) {
 		assert_int_equal(fixture_try_open(x), -EINVAL);
-		assert_contains(
-			x->text, x->card->bifurcated ? "`ethtool -s`" : "no choice of speed");
+		assert_contains(x->text, "`ethtool -s`");
 		return;
 	}
 	fixture_open(x);
 	(void)cn_dpdk_ops->next_log(x->t, log, sizeof log); /* it may be empty */
 	assert_int_equal(strstr(log, "ignores dpdk.port.speed") != NULL, x->card->ignores_speed);
+	assert_int_equal(strstr(log, "ignores dpdk.port.autoneg") != NULL,
+		strcmp(x->card->name, "ice") == 0);
 	reset(x);
 	assert_int_equal(
 		x->device->conf.link_speeds, RTE_ETH_LINK_SPEED_10G | RTE_ETH_LINK_SPEED_FIXED);
@@ -132,13 +134,21 @@ static void speed__not_offered__names_the_key_and_the_offers(void **state)
 	struct fixture *x = *state;
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(speeds); i++) {
+		bool is_refused =
+			speeds[i] == 12345 || x->card->refuses_speed || x->card->bifurcated;
+
 		x->dpdk.port[0].speed_mbps = speeds[i];
-		assert_int_equal(fixture_try_open(x), -EINVAL);
+		assert_int_equal(fixture_try_open(x), is_refused ? -EINVAL : 0);
+		if (!is_refused) {
+			assert_true(cn_dpdk_ops->next_log(x->t, x->text, sizeof x->text));
+		}
 		assert_contains(x->text, "device " FAKE_PCI0);
 		assert_contains(x->text, "dpdk.port.speed");
 		if (x->card->speeds != 0 && !x->card->bifurcated) {
 			assert_contains(x->text, (x->card->speeds & RTE_ETH_LINK_SPEED_1G) != 0
 							 ? "offers 1000, 10000:"
+						 : x->card->unlisted_speeds != 0
+							 ? "offers 25000:"
 							 : "offers 10000, 25000");
 		}
 		fixture_close(x);
@@ -172,6 +182,38 @@ static void fec__set__holds_after_a_reset_or_is_explained(void **state)
 	}
 }
 
+static void fec__link_down__set_also_after_a_reset(void **state)
+{
+	struct fixture *x = *state;
+
+	x->dpdk.port[0].fec = CN_DPDK_FEC_RS;
+	x->device->is_link_down = true;
+	assert_int_equal(fixture_try_open(x) == 0, x->card->fec != 0);
+	if (x->card->fec != 0) {
+		assert_int_equal(x->device->fec, 1u << RTE_ETH_FEC_RS);
+		reset(x);
+		assert_int_equal(x->device->fec, 1u << RTE_ETH_FEC_RS);
+	}
+}
+
+static void pause__off__holds_after_a_reset_or_is_explained(void **state)
+{
+	struct fixture *x = *state;
+
+	x->dpdk.port[0].is_pause_off = true;
+	assert_int_equal(fixture_try_open(x), x->card->bifurcated ? -EINVAL : 0);
+	if (x->card->bifurcated) {
+		assert_contains(x->text, "`ethtool -A`");
+	} else if (x->card->has_pause) {
+		assert_true(x->device->is_pause_off);
+		reset(x);
+		assert_true(x->device->is_pause_off);
+	} else {
+		assert_true(cn_dpdk_ops->next_log(x->t, x->text, sizeof x->text));
+		assert_contains(x->text, "refuses dpdk.port.pause_frames");
+	}
+}
+
 static void check__member_or_mana__judged_as_a_card(void **state)
 {
 	struct fixture *x = *state;
@@ -195,6 +237,8 @@ static const struct CMUnitTest cases[] = {
 	cmocka_unit_test(speed__set__holds_after_a_reset_or_is_explained),
 	cmocka_unit_test(speed__not_offered__names_the_key_and_the_offers),
 	cmocka_unit_test(fec__set__holds_after_a_reset_or_is_explained),
+	cmocka_unit_test(fec__link_down__set_also_after_a_reset),
+	cmocka_unit_test(pause__off__holds_after_a_reset_or_is_explained),
 	cmocka_unit_test(check__member_or_mana__judged_as_a_card),
 };
 

@@ -9,12 +9,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/magic.h>
 #include <linux/memfd.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #define SIZES_DIR   "/sys/kernel/mm/hugepages"
@@ -41,6 +44,17 @@ static uint64_t count_of(const char *root, uint64_t page_kib, const char *what)
 	return n > 0 ? (uint64_t)n : 0;
 }
 
+/** DPDK counts the pages that the kernel may add on demand only if none is free. */
+static uint64_t count_available(const char *root, uint64_t page_kib)
+{
+	uint64_t n = count_of(root, page_kib, "free_hugepages");
+	uint64_t n_taken =
+		count_of(root, page_kib, n != 0 ? "resv_hugepages" : "surplus_hugepages");
+
+	n = n != 0 ? n : count_of(root, page_kib, "nr_overcommit_hugepages");
+	return n - CN_MIN(n, n_taken);
+}
+
 static int largest_first(const void *a, const void *b)
 {
 	const struct pool *x = a;
@@ -50,7 +64,7 @@ static int largest_first(const void *a, const void *b)
 }
 
 /** @return the number of pools */
-static size_t read_pools(const char *root, struct pool pools[SIZES_MAX])
+static size_t read_pools(const char *root, uint64_t sizes, struct pool pools[SIZES_MAX])
 {
 	char path[PATH_MAX];
 	struct dirent **entries = NULL;
@@ -62,11 +76,9 @@ static size_t read_pools(const char *root, struct pool pools[SIZES_MAX])
 		bool is_size = strncmp(name, SIZE_PREFIX, strlen(SIZE_PREFIX)) == 0;
 		uint64_t kib = is_size ? strtoull(name + strlen(SIZE_PREFIX), NULL, 10) : 0;
 
-		if (kib != 0 && n < SIZES_MAX) {
-			uint64_t n_free = count_of(root, kib, "free_hugepages");
-			uint64_t n_promised = count_of(root, kib, "resv_hugepages");
-
-			pools[n++] = (struct pool){kib, n_free - CN_MIN(n_free, n_promised)};
+		if (kib != 0 && n < SIZES_MAX &&
+			(sizes == CN_HUGEPAGE_ANY_SIZE || (sizes & kib) != 0)) {
+			pools[n++] = (struct pool){kib, count_available(root, kib)};
 		}
 	}
 	free(entries);
@@ -91,6 +103,18 @@ static void name_size(uint64_t page_kib, char *ret, size_t cap)
 	unsigned unit = page_kib >= 1u << 20 ? 2 : page_kib >= 1u << 10;
 
 	(void)snprintf(ret, cap, "%" PRIu64 "%cB", page_kib >> (10 * unit), "KMG"[unit]);
+}
+
+/** vm.nr_hugepages reserves no pages of another size than the default. */
+static void advise_size(uint64_t page_kib, uint64_t lacking_mib, struct cn_hugepage_room *room)
+{
+	char size[24];
+
+	name_size(page_kib, size, sizeof size);
+	(void)snprintf(room->refusal, sizeof room->refusal,
+		"only %" PRIu64 " MiB are free in the pages of DPDK's hugetlbfs: reserve more with "
+		"`hugeadm --pool-pages-min %s:+%" PRIu64 "`",
+		room->free_mib, size, (lacking_mib * 1024 + page_kib - 1) / page_kib);
 }
 
 /** A group limits the pages in use, and also those that are reserved for later. */
@@ -166,10 +190,11 @@ static bool may_take(const char *root, bool may_probe, uint64_t page_kib, uint64
 	return true;
 }
 
-bool cn_hugepage_room(const char *root, uint64_t mib, bool may_probe, struct cn_hugepage_room *ret)
+bool cn_hugepage_room(const char *root, uint64_t mib, uint64_t sizes, bool may_probe,
+	struct cn_hugepage_room *ret)
 {
 	struct pool pools[SIZES_MAX];
-	size_t n_pools = read_pools(root, pools);
+	size_t n_pools = read_pools(root, sizes, pools);
 	uint64_t wanted_kib = mib * 1024;
 	uint64_t smaller_kib = 0;
 
@@ -179,6 +204,9 @@ bool cn_hugepage_room(const char *root, uint64_t mib, bool may_probe, struct cn_
 	*ret = (struct cn_hugepage_room){.free_mib = smaller_kib / 1024};
 	if (ret->free_mib < mib) {
 		advise(root, mib - ret->free_mib, ret);
+		if (sizes != CN_HUGEPAGE_ANY_SIZE && (sizes & ret->page_kib) == 0) {
+			advise_size(sizes & -sizes, mib - ret->free_mib, ret);
+		}
 		return false;
 	}
 	/* DPDK fills whole pages of each size, and begins another only if smaller ones won't do. */
@@ -193,4 +221,29 @@ bool cn_hugepage_room(const char *root, uint64_t mib, bool may_probe, struct cn_
 		}
 	}
 	return true;
+}
+
+static uint64_t size_at(const char *dir)
+{
+	struct statfs fs;
+
+	return statfs(dir, &fs) == 0 && fs.f_type == HUGETLBFS_MAGIC ? (uint64_t)fs.f_bsize / 1024
+								     : 0;
+}
+
+uint64_t cn_hugepage_room_sizes(const char *dir)
+{
+	FILE *mounts = *dir == '\0' ? setmntent("/proc/mounts", "re") : NULL;
+	char line[PATH_MAX];
+	struct mntent m;
+	uint64_t sizes = 0;
+
+	if (mounts == NULL) {
+		return size_at(dir);
+	}
+	while (getmntent_r(mounts, &m, line, sizeof line) != NULL) {
+		sizes |= strcmp(m.mnt_type, "hugetlbfs") == 0 ? size_at(m.mnt_dir) : 0;
+	}
+	(void)endmntent(mounts); /* always 1 */
+	return sizes;
 }

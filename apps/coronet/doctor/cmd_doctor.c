@@ -15,7 +15,9 @@
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
+#include "dataplane/transport/dpdk/eal_args.h"
 #include "rings/base/descriptor.h"
+#include "rings/process/hugepage_room.h"
 #include "rings/process/privileges.h"
 
 #include <stdio.h>
@@ -46,6 +48,9 @@ static void fill_dpdk(
 	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
 		p->hugepages_mib = c->dpdk.memory_mib;
 		p->hugepages_required = c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
+		if (c->dpdk.eal != NULL && c->dpdk.eal->needs_files) {
+			p->dpdk_page_sizes = cn_hugepage_room_sizes(c->dpdk.eal->huge_dir);
+		}
 	}
 }
 

@@ -24,7 +24,8 @@ void cn_doctor_hugepages(struct cn_doctor *x)
 	if (want_mib == 0) {
 		return;
 	}
-	if (cn_hugepage_room(x->p->root, want_mib, x->p->process.may_probe, &room)) {
+	if (cn_hugepage_room(
+		    x->p->root, want_mib, x->p->dpdk_page_sizes, x->p->process.may_probe, &room)) {
 		cn_doctor_say(x, true, "hugepages: %" PRIu64 " MiB free, %" PRIu64 " MiB needed",
 			room.free_mib, want_mib);
 	} else if (room.refusal[0] != '\0') {

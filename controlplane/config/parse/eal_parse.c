@@ -157,6 +157,8 @@ static bool keep(struct parser *p, const struct cn_eal_option *o, const char *va
 	p->args.n++;
 	if (strcmp(o->name, "huge-unlink") == 0) {
 		p->unlinks = value == NULL || strcmp(value, "always") == 0;
+	} else if (value != NULL && strcmp(o->name, "huge-dir") == 0) {
+		(void)snprintf(p->args.huge_dir, sizeof p->args.huge_dir, "%s", value);
 	} else if (value != NULL && strcmp(o->name, "socket-limit") == 0) {
 		(void)count_sockets(p, value); /* a limit takes no memory */
 	} else if (value != NULL && strcmp(o->name, "socket-mem") == 0) {

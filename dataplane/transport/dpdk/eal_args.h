@@ -29,6 +29,7 @@ struct cn_eal_args {
 	bool sets_layout;    /**< it is said whether those files are single, or are unlinked */
 	bool sets_simd;      /**< --force-max-simd-bitwidth is given */
 	bool sets_log_level; /**< --log-level is given */
+	char huge_dir[CN_EAL_ARG_LEN]; /**< the value of --huge-dir; empty: not given */
 	uint32_t n;
 	struct cn_eal_arg arg[CN_EAL_ARGS_MAX];
 };

@@ -5,6 +5,7 @@
 #include "dataplane/transport/dpdk/card_access.h"
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/eal.h"
+#include "dataplane/transport/dpdk/eal_args.h"
 #include "dataplane/transport/dpdk/eal_device.h"
 #include "dataplane/transport/dpdk/sysfs.h"
 #include "rings/process/hugepage_room.h"
@@ -18,6 +19,19 @@
 #define TEXT_LEN 512u
 
 static char lack[TEXT_LEN];
+/** DPDK is started on hugepages in spite of that lack. */
+static bool is_attempt;
+
+static bool needs_files(const struct cn_dpdk_conf *conf)
+{
+	return conf->eal_args != NULL && conf->eal_args->needs_files;
+}
+
+static uint64_t page_sizes(const struct cn_dpdk_conf *conf)
+{
+	return needs_files(conf) ? cn_hugepage_room_sizes(conf->eal_args->huge_dir)
+				 : CN_HUGEPAGE_ANY_SIZE;
+}
 
 int cn_eal_memory_choose(
 	const struct cn_dpdk_conf *conf, bool *hugepages, char *errbuf, uint32_t errlen)
@@ -25,7 +39,7 @@ int cn_eal_memory_choose(
 	struct cn_hugepage_room room = {0};
 
 	*hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO &&
-		     cn_hugepage_room("", conf->memory_mib, true, &room);
+		     cn_hugepage_room("", conf->memory_mib, page_sizes(conf), true, &room);
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_NO) {
 		(void)snprintf(lack, sizeof lack, "dpdk.hugepages is no");
 	} else if (*hugepages) {
@@ -39,6 +53,9 @@ int cn_eal_memory_choose(
 			"vm.nr_hugepages=%" PRIu64 "`",
 			room.free_mib, room.advised_pages);
 	}
+	/* The files of an earlier run may hold pages, which DPDK frees or uses again. */
+	is_attempt = conf->hugepages == CN_DPDK_HUGEPAGES_YES && !*hugepages && needs_files(conf);
+	*hugepages = *hugepages || is_attempt;
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !*hugepages) {
 		(void)snprintf(errbuf, errlen,
 			"dpdk.hugepages is yes and dpdk.memory %u MiB, but %s", conf->memory_mib,
@@ -76,6 +93,11 @@ void cn_eal_memory_explain(const struct cn_dpdk_conf *conf, char *errbuf, uint32
 
 	if (cn_eal_is_guest()) {
 		return; /* the memory and its limits are the application's */
+	}
+	if (is_attempt) {
+		(void)snprintf(error, sizeof error, "%s", errbuf);
+		(void)snprintf(errbuf, errlen,
+			"dpdk.hugepages is yes, but %s. The start failed with: %s", lack, error);
 	}
 	cn_eal_device_list(conf, &devices);
 	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {

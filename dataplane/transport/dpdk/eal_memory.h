@@ -22,7 +22,7 @@ CN_MUST_CHECK int cn_eal_memory_choose(
 const char *cn_eal_memory_lack(void);
 
 /**
- * If this process cannot drive one of the cards, puts the cause in front of an error of the start.
+ * If this process lacks pages or cannot drive a card, puts that in front of an error of the start.
  * The start is not refused beforehand, since a driver may need less than the check assumes.
  *
  * @param conf   settings

@@ -124,7 +124,8 @@ static void expect_hugepages(uint64_t mib, const char *refusal)
 {
 	struct cn_hugepage_room room;
 
-	assert_int_equal(cn_hugepage_room(root, mib, false, &room), refusal == NULL);
+	assert_int_equal(
+		cn_hugepage_room(root, mib, CN_HUGEPAGE_ANY_SIZE, false, &room), refusal == NULL);
 	assert_non_null(strstr(room.refusal, refusal != NULL ? refusal : ""));
 }
 
@@ -148,6 +149,31 @@ static void hugepages_count_in_the_sizes_that_dpdk_would_take(void **state)
 	expect_hugepages(256, NULL);
 	put(V2 "/hugetlb/a/hugetlb.1GB.limit_in_bytes", "0");
 	expect_hugepages(256, "hugetlb.1GB.limit_in_bytes");
+}
+
+static void hugepages_count_only_in_the_sizes_of_the_mount(void **state)
+{
+	const uint64_t gib = 1u << 20;
+	struct cn_hugepage_room room;
+
+	(void)state;
+	put("/proc/self/cgroup", "0::/");
+	put(PAGES "2048kB/free_hugepages", "1024");
+	put(PAGES "1048576kB/free_hugepages", "1");
+	put(V2 "/hugetlb.2MB.max", "0");
+	expect_hugepages(256, "hugetlb.2MB.max");
+	assert_true(cn_hugepage_room(root, 256, gib, false, &room));
+	assert_false(cn_hugepage_room(root, 1025, gib, false, &room));
+	assert_non_null(strstr(room.refusal, "--pool-pages-min 1GB:+1`"));
+}
+
+static void hugepages_on_demand_count(void **state)
+{
+	(void)state;
+	put(PAGES "2048kB/nr_overcommit_hugepages", "130");
+	put(PAGES "2048kB/surplus_hugepages", "2");
+	expect_hugepages(256, NULL);
+	expect_hugepages(258, "");
 }
 
 static void a_quota_throttles_unless_it_exceeds_the_spinning_threads(void **state)
@@ -182,6 +208,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_quota_throttles_unless_it_exceeds_the_spinning_threads, make_root,
 			remove_root),
+		cmocka_unit_test_setup_teardown(
+			hugepages_count_only_in_the_sizes_of_the_mount, make_root, remove_root),
+		cmocka_unit_test_setup_teardown(hugepages_on_demand_count, make_root, remove_root),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -55,6 +55,7 @@ void cn_conf_fini(struct cn_conf *c)
 	for (size_t i = 0; i < c->logging.n_subsys; i++) {
 		log_fini(&c->logging.subsys[i]);
 	}
+	free(c->system.helper_cpus);
 	free(c->system.priority);
 	free(c->system.state_dir);
 	free(c->uids);

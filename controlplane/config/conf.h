@@ -144,8 +144,9 @@ struct cn_conf_system {
 	bool sched_rr;
 	bool allow_knet_handle_fallback;
 	enum cn_conf_cgroup move_to_root_cgroup;
-	char *priority;  /**< nice number, "max" or "min"; NULL: not written */
-	char *state_dir; /**< as written, or NULL; see cn_conf.state_dir */
+	char *helper_cpus; /**< a list of CPUs; NULL: not written */
+	char *priority;    /**< nice number, "max" or "min"; NULL: not written */
+	char *state_dir;   /**< as written, or NULL; see cn_conf.state_dir */
 };
 
 /** The ipc section. */

@@ -8,6 +8,7 @@
 
 #include "controlplane/host/control_internal.h"
 #include "controlplane/host/health/control_watch.h"
+#include "controlplane/host/setup/placement.h"
 #include "controlplane/host/setup/realtime.h"
 #include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
@@ -494,6 +495,8 @@ static enum cn_exit_status open_control(
 enum cn_exit_status cn_control_open(
 	const struct cn_control_conf *conf, struct cn_control **ret, char *errbuf, size_t errlen)
 {
+	cn_placement_apply(conf->conf, conf->guest != NULL);
+
 	struct cn_resident *resident = cn_planes_prefault_budget(conf->conf) != 0
 					       ? cn_resident_begin(conf->guest == NULL)
 					       : NULL;

@@ -78,6 +78,13 @@ int cn_log_writer_start(void (*write)(const struct cn_log_writer_line *line))
 	return rc;
 }
 
+void cn_log_writer_move(const cpu_set_t *cpus)
+{
+	if (w.runs) {
+		(void)pthread_setaffinity_np(w.thread, sizeof *cpus, cpus); /* or else it stays */
+	}
+}
+
 void cn_log_writer_put(uint32_t subsys, int priority, const char *fmt, va_list ap)
 {
 	struct cn_log_writer_line line = {

@@ -9,6 +9,7 @@
 
 #include "rings/base/bits.h"
 
+#include <sched.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -56,5 +57,8 @@ CN_MUST_CHECK bool cn_log_writer_settle(uint32_t ms);
  * @role control
  */
 CN_MUST_CHECK bool cn_log_writer_stop(uint32_t ms);
+
+/** Moves the thread to these CPUs, if it runs and may use them. @role control */
+void cn_log_writer_move(const cpu_set_t *cpus);
 
 #endif

@@ -2,7 +2,8 @@
 /* Finds a DPDK that the module could not share; see dpdk_copies.h. */
 #include "dataplane/transport/dpdk_copies.h"
 
-#include <dirent.h>
+#include "rings/process/dpdk_threads.h"
+
 #include <dlfcn.h>
 #include <limits.h>
 #include <link.h>
@@ -66,41 +67,6 @@ static bool differs(void *symbol, const char *ours, char *errbuf, size_t errlen)
 	return false;
 }
 
-static bool is_interrupt_thread(const char *task)
-{
-	char text[NAME_MAX + sizeof "/proc/self/task//comm"];
-	FILE *f;
-	bool is;
-
-	(void)snprintf(text, sizeof text, "/proc/self/task/%s/comm", task);
-	f = fopen(text, "re");
-	if (f == NULL) {
-		return false;
-	}
-	is = fgets(text, sizeof text, f) != NULL &&
-	     (strcmp(text, "eal-intr-thread\n") == 0 || strcmp(text, "dpdk-intr\n") == 0);
-	(void)fclose(f); /* only read from */
-	return is;
-}
-
-/** A static DPDK need not export a symbol, but once it is started it has this thread. */
-static bool has_interrupt_thread(void)
-{
-	DIR *tasks = opendir("/proc/self/task");
-	const struct dirent *task;
-	bool found = false;
-
-	if (tasks == NULL) {
-		return false;
-	}
-	/* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's */
-	while (!found && (task = readdir(tasks)) != NULL) {
-		found = is_interrupt_thread(task->d_name);
-	}
-	(void)closedir(tasks); /* only read from */
-	return found;
-}
-
 bool cn_dpdk_copies_conflict(const char *version, char *errbuf, size_t errlen)
 {
 	bool has_shared = false;
@@ -118,7 +84,8 @@ bool cn_dpdk_copies_conflict(const char *version, char *errbuf, size_t errlen)
 			(void)dlclose(handle); /* it was loaded before, and stays */
 		}
 	}
-	if (!has_shared && has_interrupt_thread()) {
+	/* A static DPDK need not export a symbol, but once it is started it has a thread. */
+	if (!has_shared && cn_dpdk_threads_find() != 0) {
 		(void)snprintf(errbuf, errlen,
 			"the application runs a DPDK that is linked statically, and the module "
 			"would "

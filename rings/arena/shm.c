@@ -7,6 +7,7 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/descriptor.h"
+#include "rings/process/numa.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -170,6 +171,9 @@ static int make(const char *name, size_t used, size_t page, struct cn_shm *ret)
 		err = -errno;
 		(void)close(fd); /* memory only, nothing to flush */
 		return err;
+	}
+	if (!huge) {
+		cn_numa_share_preference(fd, size);
 	}
 	*ret = (struct cn_shm){
 		.fd = fd, .size = size, .used = used, .page = page, .kind = CN_HUGEPAGES_PLAIN};

@@ -219,6 +219,7 @@ bool cn_hugepage_room(const char *root, uint64_t mib, uint64_t sizes, bool may_p
 		if (n != 0 && !may_take(root, may_probe, p->page_kib, n, ret)) {
 			return false;
 		}
+		ret->sizes |= n != 0 ? p->page_kib : 0;
 	}
 	return true;
 }
@@ -246,4 +247,22 @@ uint64_t cn_hugepage_room_sizes(const char *dir)
 	}
 	(void)endmntent(mounts); /* always 1 */
 	return sizes;
+}
+
+uint64_t cn_hugepage_room_on_node(int node, uint64_t sizes)
+{
+	struct pool pools[SIZES_MAX];
+	size_t n_pools = read_pools("", sizes, pools);
+	uint64_t kib = 0;
+
+	for (const struct pool *p = pools; p < pools + n_pools; p++) {
+		char name[128];
+
+		(void)snprintf(name, sizeof name,
+			"node%d/hugepages/" SIZE_PREFIX "%" PRIu64 "kB/free_hugepages", node,
+			p->page_kib);
+		int64_t n = cn_cgroup_number("/sys/devices/system/node/", name, "");
+		kib += n > 0 ? CN_MIN((uint64_t)n, p->n_free) * p->page_kib : 0;
+	}
+	return kib / 1024;
 }

@@ -14,6 +14,7 @@
 #define CN_HUGEPAGE_ANY_SIZE UINT64_C(0)
 
 struct cn_hugepage_room {
+	uint64_t sizes;    /**< those that were chosen, and that the limits allow */
 	uint64_t free_mib; /**< on the host, of those sizes, and promised to nobody */
 	/** If that is too little: the value of vm.nr_hugepages that would do, and their size. */
 	uint64_t advised_pages, page_kib;
@@ -42,5 +43,8 @@ bool cn_hugepage_room(const char *root, uint64_t mib, uint64_t sizes, bool may_p
  * @role any
  */
 uint64_t cn_hugepage_room_sizes(const char *dir);
+
+/** @return what a NUMA node has free in pages of these sizes [MiB]. @role any */
+uint64_t cn_hugepage_room_on_node(int node, uint64_t sizes);
 
 #endif

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """For each limit of a process, `coronet doctor` and the daemon's start agree: the hugepages, CPUs
 and CPU time of its control group, its locked memory, its capabilities and its device files.
+The same guest has two NUMA nodes, for the parts of numa.py.
 
 --full has more cases, and runs the manual's containers under Podman, on AF_XDP and on vfio.
 """
@@ -17,10 +18,13 @@ import time
 import vmtest  # first, because it puts tests/integration on the import path
 import guest
 import netns
+import numa
 from checks import expect
 
 CARD = guest.nic_address(0)
 MEMORY_MIB = 64
+GUEST_MIB = 6144  # an aligned GiB must be free; QEMU takes only what the guest touches
+GIB_POOL = "/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages"
 GROUPS = "/sys/fs/cgroup"
 RUNS = "A new membership"
 PATIENCE_S = 180
@@ -37,6 +41,7 @@ class Case:
     starts: bool = True
     device: str = "e0"  # empty: kernel sockets
     hugepages: str = "auto"
+    eal_args: str = ""
     totem: dict = dataclasses.field(default_factory=dict)
     system: dict = dataclasses.field(default_factory=dict)
     short: bool = False  # it also runs without --full
@@ -66,6 +71,11 @@ CASES = (
          f"^FIX .*{NO_PAGES}", f"hugepages is yes.*{NO_PAGES}", starts=False, hugepages="yes"),
     Case("too few hugepages in a hidden group", HIDDEN,
          "^ok .*the kernel refuses this process 64 MiB", "use normal pages.*the kernel refuses"),
+    Case("only pages of 1 GiB in the group, and their mount",
+         f"echo 1 > {GIB_POOL}; mkdir -p /run/gib; "
+         "mount -t hugetlbfs -o pagesize=1G none /run/gib; "
+         + in_group("gib", hugetlb_2MB_max=0), "^ok +hugepages: 1024 MiB free", "KiB of hugepages",
+         hugepages="yes", eal_args="--huge-dir /run/gib"),
     Case("a card whose device file is root's", f"chown nobody /run/limits; exec {NOBODY}",
          r"^FIX .*cannot open /dev/vfio/\d+", r"cannot open /dev/vfio/\d+", starts=False,
          device=CARD),
@@ -99,8 +109,9 @@ def write_conf(g, case):
     with open(f"{g.share_dir}/conf", "w", encoding="utf-8") as f:
         f.write(f"{text}ipc {{\nhugepages: no\n}}\n")
         if case.device:
-            f.write(f"dpdk {{\nmemory: {MEMORY_MIB}\nhugepages: {case.hugepages}\nport {{\n"
-                    f"device: {case.device}\naddress: 10.77.0.1/24\n}}\n}}\n")
+            f.write(f"dpdk {{\nmemory: {MEMORY_MIB}\nhugepages: {case.hugepages}\n"
+                    + (f"eal_args: {case.eal_args}\n" if case.eal_args else "") +
+                    f"port {{\ndevice: {case.device}\naddress: 10.77.0.1/24\n}}\n}}\n")
 
 
 def doctor_argv(build):
@@ -136,7 +147,7 @@ def agree(g, build, case):
                             + shlex.join(argv)]
 
     def clear():
-        g.run(["sh", "-c", f"rmdir {GROUPS}/*/inner {GROUPS}/*/; true"])
+        g.run(["sh", "-c", f"rmdir {GROUPS}/*/inner {GROUPS}/*/; echo 0 > {GIB_POOL}"])
 
     env = {"CORONET_RUNTIME_DIR": "/run/limits"}
     write_conf(g, case)
@@ -183,8 +194,11 @@ def main():
         vmtest.need_or_skip("podman", "podman")
         named += [(f"a container, on {name}", functools.partial(container, device=device))
                   for name, device in (("AF_XDP", "e0"), ("a card", CARD))]
-    with vmtest.boot_or_skip(nics=["vmxnet3"], iommu=True, hugepages=MEMORY_MIB,
-                             modules=("veth",)) as g:
+    # These come last, because they change the guest's hugepages.
+    named += [(f"NUMA: {case.name}", functools.partial(numa.check, case=case))
+              for case in numa.cases(CARD) if case.short or args.full or args.only]
+    with vmtest.boot_or_skip(nics=["vmxnet3"], iommu=True, hugepages=MEMORY_MIB, memory=GUEST_MIB,
+                             qemu_args=numa.qemu_args(GUEST_MIB), modules=("veth",)) as g:
         os.chmod(g.share_dir, 0o755)
         os.mkdir(f"{g.share_dir}/engines")
         for engine in netns.Coronet.of_build(args.build).engines:

@@ -18,6 +18,7 @@
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 #include "rings/base/integer.h"
+#include "rings/process/cpu_list.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -120,7 +121,13 @@ static int state_dir(struct cn_conf_job *j)
 static int system_section(struct cn_conf_job *j)
 {
 	struct cn_conf *c = j->c;
+	cpu_set_t cpus;
 
+	if (c->system.helper_cpus != NULL && !cn_cpu_list_parse(c->system.helper_cpus, &cpus)) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "system.helper_cpus",
+			"system.helper_cpus is \"%s\": expected CPUs from 0 to %d, like 0,4-7",
+			c->system.helper_cpus, CPU_SETSIZE - 1);
+	}
 	if (c->system.priority != NULL && strcmp(c->system.priority, "max") != 0 &&
 		strcmp(c->system.priority, "min") != 0) {
 		char *end;

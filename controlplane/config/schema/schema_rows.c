@@ -484,6 +484,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 		FLAGS(BARE | CN_SCHEMA_ANYCASE),
 		.help = "A nice value from -20 to 19, or `max` or `min`. Used if `sched_rr` is "
 			"off."},
+	{"system.helper_cpus", STR, RESTART, CONF(system.helper_cpus),
+		.deflt_doc = "those of the process, or the control CPUs of an application's DPDK",
+		.help = "Coronet's own. The CPUs of all the node's threads that have no "
+			"`poll_core`, like `0,4-7`. Poll cores are left out, if others remain."},
 	{"system.move_to_root_cgroup", WORD("no|yes|auto"), RESTART,
 		CONF(system.move_to_root_cgroup), .deflt = "auto",
 		.help = "Move the daemon to the root control group. `auto`: only if real-time "

@@ -12,6 +12,8 @@
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/eal_memory.h"
 #include "rings/base/assert.h"
+#include "rings/process/dpdk_threads.h"
+#include "rings/process/numa.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -96,11 +98,26 @@ static const struct cn_eal_args *user_args(const struct cn_dpdk_conf *conf)
 	return conf->eal_args != NULL ? conf->eal_args : &none;
 }
 
+/** -m would take the hugepages from the node of CPU 0. */
+static void add_memory_on(int node, uint32_t mib, struct args *a)
+{
+	char before[2 * RTE_MAX_NUMA_NODES] = "";
+
+	for (int i = 0; i < 2 * node; i += 2) {
+		before[i] = '0';
+		before[i + 1] = ',';
+	}
+	add(a, "--socket-mem=%s%u", before, mib);
+}
+
 static void add_memory(const struct cn_dpdk_conf *conf, struct args *a)
 {
 	const struct cn_eal_args *user = user_args(conf);
+	int node = env.hugepages && user->n_sockets == 0 ? cn_eal_memory_node(conf) : CN_NUMA_NONE;
 
-	if (!env.hugepages || user->memory_mib == 0) {
+	if (node != CN_NUMA_NONE) {
+		add_memory_on(node, conf->memory_mib, a);
+	} else if (!env.hugepages || user->memory_mib == 0) {
 		add(a, "-m");
 		add(a, "%u", conf->memory_mib);
 	}
@@ -151,7 +168,7 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 }
 
 /** rte_eal_init(), which binds the calling thread, raises the limit of open files, uses getopt, and
- * makes threads that inherit the caller's signals. */
+ * makes threads that inherit the caller's signals, but not its CPUs. */
 static int init_quietly(struct args *a)
 {
 	cpu_set_t cpus;
@@ -174,6 +191,7 @@ static int init_quietly(struct args *a)
 	optarg = getopt_arg;
 	if (has_cpus) {
 		(void)pthread_setaffinity_np(pthread_self(), sizeof cpus, &cpus);
+		cn_dpdk_threads_move(&cpus);
 	}
 	if (has_files) {
 		(void)setrlimit(RLIMIT_NOFILE, &files); /* lowering is always allowed */

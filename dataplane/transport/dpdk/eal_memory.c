@@ -8,7 +8,9 @@
 #include "dataplane/transport/dpdk/eal_args.h"
 #include "dataplane/transport/dpdk/eal_device.h"
 #include "dataplane/transport/dpdk/sysfs.h"
+#include "rings/process/cgroup.h"
 #include "rings/process/hugepage_room.h"
+#include "rings/process/numa.h"
 #include "rings/process/privileges.h"
 
 #include <errno.h>
@@ -21,6 +23,7 @@
 static char lack[TEXT_LEN];
 /** DPDK is started on hugepages in spite of that lack. */
 static bool is_attempt;
+static uint64_t chosen_sizes;
 
 static bool needs_files(const struct cn_dpdk_conf *conf)
 {
@@ -40,6 +43,7 @@ int cn_eal_memory_choose(
 
 	*hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO &&
 		     cn_hugepage_room("", conf->memory_mib, page_sizes(conf), true, &room);
+	chosen_sizes = room.sizes;
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_NO) {
 		(void)snprintf(lack, sizeof lack, "dpdk.hugepages is no");
 	} else if (*hugepages) {
@@ -63,6 +67,32 @@ int cn_eal_memory_choose(
 		return -ENOMEM;
 	}
 	return 0;
+}
+
+static bool has_card_elsewhere(const struct cn_dpdk_conf *conf, int node)
+{
+	struct cn_eal_devices devices;
+	char dir[CN_SYSFS_PATH];
+
+	cn_eal_device_list(conf, &devices);
+	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {
+		(void)cn_sysfs_pci_dir(
+			d->name, dir); /* a virtual device has none, and so no node */
+		int64_t own = cn_cgroup_number(dir, "/numa_node", "");
+		if (own >= 0 && own != node) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int cn_eal_memory_node(const struct cn_dpdk_conf *conf)
+{
+	int node = cn_numa_preferred();
+	bool fits = node != CN_NUMA_NONE && node < RTE_MAX_NUMA_NODES && !is_attempt &&
+		    cn_hugepage_room_on_node(node, chosen_sizes) >= conf->memory_mib;
+
+	return fits && !has_card_elsewhere(conf, node) ? node : CN_NUMA_NONE;
 }
 
 const char *cn_eal_memory_lack(void)

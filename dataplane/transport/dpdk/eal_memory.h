@@ -18,6 +18,13 @@
 CN_MUST_CHECK int cn_eal_memory_choose(
 	const struct cn_dpdk_conf *conf, bool *hugepages, char *errbuf, uint32_t errlen);
 
+/**
+ * @return the NUMA node that the calling thread prefers, if DPDK can take all the hugepages of the
+ *         last choice there and no card is on another; or CN_NUMA_NONE
+ * @role control
+ */
+int cn_eal_memory_node(const struct cn_dpdk_conf *conf);
+
 /** @return why the last choice found too few hugepages, with the remedy; static. @role control */
 const char *cn_eal_memory_lack(void);
 

@@ -185,7 +185,8 @@ static int configure(const struct cn_dpdk_port *p)
 
 static int start(const struct cn_dpdk_port *p)
 {
-	unsigned socket = (unsigned)CN_MAX(rte_eth_dev_socket_id(p->id), 0);
+	int own = rte_eth_dev_socket_id(p->id);
+	unsigned socket = (unsigned)(own != SOCKET_ID_ANY ? own : p->mem->frames->mz->socket_id);
 	int rc = 0;
 
 	for (uint16_t q = 0; q < p->n_queues && rc == 0; q++) {

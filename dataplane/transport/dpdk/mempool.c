@@ -28,6 +28,7 @@
 #include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/ethdev.h"
+#include "rings/process/numa.h"
 
 #include <errno.h>
 #include <rte_errno.h>
@@ -332,6 +333,18 @@ static uint64_t lacp_bytes(const struct cn_dpdk_conf *conf)
 	return bytes;
 }
 
+/** Without a card's node the poll thread's counts. The node's own DPDK has its memory there
+ * already, if that was possible. A virtual device only reports the node of the lcore that has
+ * probed it. */
+static int socket_of(const struct cn_dpdk_port_conf *port)
+{
+	int socket = cn_ethdev_socket(port);
+	int preferred = cn_eal_is_guest() ? cn_numa_preferred() : CN_NUMA_NONE;
+	bool is_of_card = socket != SOCKET_ID_ANY && cn_bond_args_has_hardware(port->device);
+
+	return is_of_card || preferred == CN_NUMA_NONE ? socket : preferred;
+}
+
 /** Sizes the three pools for receive queues of the least depth, and lowers pool->elem_size. */
 static void plan(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct pool_want *frames, struct pool_want *headers, struct pool_want *pieces)
@@ -341,7 +354,7 @@ static void plan(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	uint32_t sent = descriptors_of(conf) + conf->n_ports * CN_DPDK_TXQ + pumps * ring;
 
 	*frames = (struct pool_want){
-		.socket = cn_ethdev_socket(&conf->port[0]), .any_page = is_any_page(conf)};
+		.socket = socket_of(&conf->port[0]), .any_page = is_any_page(conf)};
 	*headers = *frames;
 	*pieces = *frames;
 	/* A longer message is a chain. */

@@ -14,8 +14,9 @@
  *
  * The node installs no signal handler, prints nothing, and leaves the scheduling, limits, umask,
  * memory locking and allocator of the process alone. It starts a few threads of its own for
- * membership, the log and the disk. They block signals, and inherit the CPUs and the scheduling
- * policy of the thread that opens the node: pin that thread, or make it real-time, afterwards.
+ * membership, the log and the disk. They block signals, and inherit the scheduling policy of the
+ * thread that opens the node. They run on system.helper_cpus, or else on the control CPUs of the
+ * application's DPDK, or else on that thread's CPUs; if it has only one, on the process's.
  * A failed assertion, which is a bug in Coronet, is reported and aborts the process.
  */
 #ifndef CORONET_NODE_H_DEFINED

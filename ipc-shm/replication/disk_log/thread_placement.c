@@ -2,7 +2,8 @@
 /* Where the disk's threads run; see thread_placement.h. */
 #include "ipc-shm/replication/disk_log/thread_placement.h"
 
-#include <ctype.h>
+#include "rings/process/cpu_list.h"
+
 #include <errno.h>
 #include <sched.h>
 #include <stdbool.h>
@@ -18,30 +19,6 @@ __attribute__((constructor)) static void record_initial_cpus(void)
 		0, sizeof initial_cpus, &initial_cpus); /* or else the set is empty */
 }
 
-static bool parse_cpus(const char *list, cpu_set_t *cpus)
-{
-	CPU_ZERO(cpus);
-	while (isdigit((unsigned char)*list)) {
-		char *end;
-		const unsigned long first = strtoul(list, &end, 10);
-		const unsigned long last = *end == '-' && isdigit((unsigned char)end[1])
-						   ? strtoul(end + 1, &end, 10)
-						   : first;
-
-		if (first > last || last >= CPU_SETSIZE) {
-			return false;
-		}
-		for (unsigned long cpu = first; cpu <= last; cpu++) {
-			CPU_SET(cpu, cpus);
-		}
-		if (*end != ',') {
-			return *end == '\0';
-		}
-		list = end + 1;
-	}
-	return false;
-}
-
 int cn_thread_placement_apply(pthread_t thread)
 {
 	const char *list = secure_getenv(CN_DISK_CPUS_VARIABLE);
@@ -54,7 +31,7 @@ int cn_thread_placement_apply(pthread_t thread)
 		(void)pthread_setschedparam(thread, SCHED_OTHER, &(struct sched_param){0});
 	}
 	if (list != NULL && list[0] != '\0') {
-		return parse_cpus(list, &cpus) &&
+		return cn_cpu_list_parse(list, &cpus) &&
 				       pthread_setaffinity_np(thread, sizeof cpus, &cpus) == 0
 			       ? 0
 			       : -EINVAL;

@@ -10,22 +10,14 @@
 
 #include <inttypes.h>
 
-void cn_doctor_hugepages(struct cn_doctor *x)
+static void check(struct cn_doctor *x, uint64_t want_mib, uint64_t sizes, bool required)
 {
-	uint64_t want_mib = x->p->hugepages_mib;
-	bool required = x->p->hugepages_required || x->card_needs_hugepages;
 	struct cn_hugepage_room room;
 
-	if (want_mib == 0 && required) {
-		cn_doctor_say(x, false,
-			"hugepages: a card without an IOMMU needs them: remove `dpdk.hugepages: "
-			"no`");
-	}
 	if (want_mib == 0) {
 		return;
 	}
-	if (cn_hugepage_room(
-		    x->p->root, want_mib, x->p->dpdk_page_sizes, x->p->process.may_probe, &room)) {
+	if (cn_hugepage_room(x->p->root, want_mib, sizes, x->p->process.may_probe, &room)) {
 		cn_doctor_say(x, true, "hugepages: %" PRIu64 " MiB free, %" PRIu64 " MiB needed",
 			room.free_mib, want_mib);
 	} else if (room.refusal[0] != '\0') {
@@ -40,4 +32,19 @@ void cn_doctor_hugepages(struct cn_doctor *x)
 			required ? "needed" : "are optional, and would save TLB misses",
 			room.advised_pages, room.page_kib / 1024, room.advised_pages);
 	}
+}
+
+void cn_doctor_hugepages(struct cn_doctor *x)
+{
+	const struct cn_doctor_patient *p = x->p;
+	bool required = p->hugepages_required || x->card_needs_hugepages;
+	uint64_t mounted_mib = p->dpdk_page_sizes != CN_HUGEPAGE_ANY_SIZE ? p->dpdk_memory_mib : 0;
+
+	if (p->hugepages_mib == 0 && required) {
+		cn_doctor_say(x, false,
+			"hugepages: a card without an IOMMU needs them: remove `dpdk.hugepages: "
+			"no`");
+	}
+	check(x, mounted_mib, p->dpdk_page_sizes, required);
+	check(x, p->hugepages_mib - mounted_mib, CN_HUGEPAGE_ANY_SIZE, required);
 }

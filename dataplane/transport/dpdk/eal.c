@@ -347,6 +347,9 @@ int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 			rc == -EALREADY ? "an earlier start in this process has failed, and it "
 					  "starts only once"
 					: strerrordesc_np(-rc));
+		if (!env.started) {
+			cn_eal_memory_explain_attempt(errbuf, errlen);
+		}
 		cn_eal_log_append(errbuf, errlen);
 		cn_eal_blame(conf, line_to_blame(conf, errbuf), errbuf, errlen);
 		cn_eal_memory_explain(conf, errbuf, errlen);

@@ -100,6 +100,15 @@ const char *cn_eal_memory_lack(void)
 	return lack;
 }
 
+void cn_eal_memory_explain_attempt(char *errbuf, uint32_t errlen)
+{
+	size_t at = strlen(errbuf);
+
+	if (is_attempt) {
+		(void)snprintf(errbuf + at, errlen - at, "; dpdk.hugepages is yes, but %s", lack);
+	}
+}
+
 /** @return true if the card lacks something, which is then in why[cap] */
 static bool find_lack(const struct cn_card_access *access, char *why, size_t cap)
 {
@@ -123,11 +132,6 @@ void cn_eal_memory_explain(const struct cn_dpdk_conf *conf, char *errbuf, uint32
 
 	if (cn_eal_is_guest()) {
 		return; /* the memory and its limits are the application's */
-	}
-	if (is_attempt) {
-		(void)snprintf(error, sizeof error, "%s", errbuf);
-		(void)snprintf(errbuf, errlen,
-			"dpdk.hugepages is yes, but %s. The start failed with: %s", lack, error);
 	}
 	cn_eal_device_list(conf, &devices);
 	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {

@@ -28,8 +28,11 @@ int cn_eal_memory_node(const struct cn_dpdk_conf *conf);
 /** @return why the last choice found too few hugepages, with the remedy; static. @role control */
 const char *cn_eal_memory_lack(void);
 
+/** Appends that to errbuf[errlen], if DPDK was asked for them all the same. @role control */
+void cn_eal_memory_explain_attempt(char *errbuf, uint32_t errlen);
+
 /**
- * If this process lacks pages or cannot drive a card, puts that in front of an error of the start.
+ * If this process cannot drive one of the cards, puts the cause in front of an error of the start.
  * The start is not refused beforehand, since a driver may need less than the check assumes.
  *
  * @param conf   settings

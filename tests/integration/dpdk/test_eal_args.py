@@ -71,6 +71,11 @@ def fails_at_start(args):
             if c.nodes[1].daemon.wait(30) <= 0:
                 raise vsrun.Failed(f"{text}: status {c.nodes[1].daemon.returncode}")
             expect(c.log_text(1), says)
+    # Old files in the directory may hold the pages, so only DPDK can tell that they are lacking.
+    with cluster(args, hugepages="yes", memory=16000, eal_args="--huge-dir /run/none") as c:
+        c.start()
+        c.nodes[1].daemon.wait(30)
+        expect(c.log_text(1), "DPDK failed to initialise.* dpdk.hugepages is yes, but only")
 
 
 def refused_early(args):

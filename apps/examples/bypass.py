@@ -18,16 +18,16 @@ from pathlib import Path
 from typing import Any
 
 import three_nodes
-from networks import CPUS, KERNEL_UDP, Namespaces, Network, SoftRoce
+from networks import CPUS, KERNEL_UDP, MEMIF, Namespaces, Network, SoftRoce
 from three_nodes import Failed, Node, say, title
 
 ROUNDS = 3
 SECONDS = 0.5
 START_SECONDS = 60
 RUNS = itertools.count(1)
-ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
-        "64 B at random times, p50 [us]",
-        "messages of 64 B per second", "messages of 1 KB per second", "64 KiB, encrypted [MB/s]")
+# The two lines of each column's title, and its decimal places.
+COLUMNS = (("round trip", "p50 [us]", 1), ("round trip", "p99 [us]", 1), ("one way", "p50 [us]", 1),
+           ("64 B", "[msg/s]", 0), ("1 KB", "[msg/s]", 0), ("64 KiB", "[MB/s]", 1))
 LONG = 65536
 # Messages a second from each node, at random times.
 ARRIVALS = 1000
@@ -44,7 +44,7 @@ class Ring:
     def __init__(self, network: Network, nodes: list[Node], conf: str) -> None:
         self.network, self.nodes, self.conf = network, nodes, conf
 
-    def configure(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
+    def configure(self, nodes: list[Node], label: str, idle: str, key: Path | None = None) -> None:
         """Stops all nodes, and makes these a cluster on a contender or on kernel UDP."""
         kernel, crypto = "udpu", ""
         if key:  # only knet encrypts over kernel UDP
@@ -58,7 +58,7 @@ class Ring:
             text = text.replace(f"127.0.0.{node.number}", self.network.address(node))
         for node in nodes:
             totem = (f"transport: {kernel if label == KERNEL_UDP else self.network.transport}\n"
-                     f"    poll_core: {poll_cpu(node)}\n    idle: {self.network.idle}{crypto}")
+                     f"    poll_core: {poll_cpu(node)}\n    idle: {idle}{crypto}")
             node.own_conf = os.path.join(node.dir, "corosync.conf")
             sections = self.network.prepare(node, label, key is not None)
             Path(node.own_conf).write_text(text.replace("transport: udpu", totem) + sections,
@@ -66,79 +66,131 @@ class Ring:
 
     def restart(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
         """Forms a ring of these nodes alone."""
-        self.configure(nodes, label, key)
+        self.configure(nodes, label, self.network.idle, key)
         members = ",".join(str(node.number) for node in nodes)
         for node in nodes:
             node.start(self.conf)
             node.watch()
-            deadline = time.monotonic() + START_SECONDS
-            while not self.network.is_listening(node, label):
-                if time.monotonic() > deadline:
-                    raise Failed(f"node {node.number} does not start on {label}")
-                time.sleep(0.02)
         for node in nodes:
             node.change(lambda fields: fields["members"] == members, 0)
 
 
-def bench(pair: list[Node], *modes: str) -> list[Any]:
-    """Runs coronet-bench on two nodes, in a mode each. Returns their reports."""
-    clients = []
-    # The last run's processes have exited, but their leave may not be ordered yet.
-    group = f"--group=bypass-{next(RUNS)}"
-    for node, mode in zip(pair, modes):
-        cpu = CPUS[node.number - 1] if len(CPUS) >= 4 else poll_cpu(node)
-        clients.append(subprocess.Popen(
-            ["taskset", "-c", str(cpu), os.path.join(node.build, "apps/bench/coronet-bench"),
-             *mode.split(), group, "--members=2", "--api=native", "--json"],
-            env=node.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE))
-    reports = [client.communicate(timeout=120)[0] for client in clients]
-    if any(client.returncode for client in clients):
-        raise Failed(f"coronet-bench {modes[0]} has failed")
-    return [json.loads(report) for report in reports]
+def start_bench(node: Node, options: list[str]) -> subprocess.Popen[bytes]:
+    """Starts coronet-bench on the node's host and CPU."""
+    with Path(node.dir, "log").open("ab") as log:
+        return subprocess.Popen(
+            [*node.enter, "taskset", "-c", str(poll_cpu(node)),
+             os.path.join(node.build, "apps/bench/coronet-bench"), *options],
+            env=node.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log)
 
 
-def measure(pair: list[Node]) -> list[float]:
-    """One value for each of ROWS but the last."""
-    latency = bench(pair, f"pingpong --duration={SECONDS} --warmup=0", "echo")[0]["latency_ns"]
-    arrivals = f"arrivals --rate={ARRIVALS} --duration={SECONDS}"
-    one_way = statistics.mean(report["latency_ns"]["p50"]
-                              for report in bench(pair, arrivals, arrivals))
-    rates = [bench(pair, f"throughput --size={size} --duration={SECONDS}", "receive")[1]
-             ["received"]["msgs_per_s"] for size in (64, 1024)]
-    return [latency["p50"] / 1000, latency["p99"] / 1000, one_way / 1000, *rates]
+class Trial:
+    """Runs of coronet-bench on some nodes and one transport, through their daemons."""
+
+    def __init__(self, ring: Ring, label: str, size: int, key: Path | None = None) -> None:
+        self.ring, self.label, self.nodes, self.key = ring, label, ring.nodes[:size], key
+        self.is_ready = False
+
+    def prepare(self) -> None:
+        """Readies the nodes for a run."""
+        if not self.is_ready:
+            self.ring.restart(self.nodes, self.label, self.key)
+        self.is_ready = True
+
+    def start(self, node: Node, options: list[str]) -> subprocess.Popen[bytes]:
+        """Starts the node's coronet-bench."""
+        return start_bench(node, [*options, "--api=native"])
+
+    def run(self, *modes: str) -> list[Any]:
+        """Gives each node a mode, or else `receive`. Returns their reports."""
+        # The last run's processes have exited, but their leave may not be ordered yet.
+        common = [f"--group=bypass-{next(RUNS)}", f"--members={len(self.nodes)}", "--json"]
+        self.prepare()
+        with contextlib.ExitStack() as running:
+            benches = []
+            for node, mode in zip(self.nodes, itertools.chain(modes, itertools.repeat("receive"))):
+                benches.append(running.enter_context(self.start(node, [*mode.split(), *common])))
+                running.callback(benches[-1].kill)
+                self.await_device(node, benches[-1])
+            reports = [bench.communicate(timeout=120)[0] for bench in benches]
+        for node, bench in zip(self.nodes, benches):
+            if bench.returncode != 0:
+                raise Failed(f"coronet-bench {modes[0]} has ended with {bench.returncode} on "
+                             f"{self.label}; its log is {node.dir}/log")
+        return [json.loads(report) for report in reports]
+
+    def await_device(self, node: Node, bench: subprocess.Popen[bytes]) -> None:
+        """Waits until the next node may start."""
+        deadline = time.monotonic() + START_SECONDS
+        while not self.ring.network.is_listening(node, self.label):
+            if bench.poll() is not None or time.monotonic() > deadline:
+                raise Failed(f"node {node.number} does not start on {self.label}; its log is "
+                             f"{node.dir}/log")
+            time.sleep(0.02)
+
+    def rate(self, size: int) -> float:
+        """Messages a second from the first node to the second."""
+        report = self.run(f"throughput --size={size} --duration={SECONDS}")[1]
+        return float(report["received"]["msgs_per_s"])
 
 
-def measure_encrypted(ring: Ring, pair: list[Node], label: str) -> float:
-    """The value for the last of ROWS, with the cipher and hash of `coronet init`."""
-    key = Path(ring.conf).with_name("authkey")
-    key.touch(0o600)
-    key.write_bytes(os.urandom(256))
-    ring.restart(pair, label, key)
-    report = bench(pair, f"throughput --size={LONG} --duration={SECONDS}", "receive")[1]
-    return float(report["received"]["msgs_per_s"]) * LONG / 1e6
+class PollingTrial(Trial):
+    """Each coronet-bench is its own node, so one thread that never sleeps does all its work."""
+
+    def prepare(self) -> None:
+        self.ring.configure(self.nodes, self.label, "spin", self.key)
+
+    def start(self, node: Node, options: list[str]) -> subprocess.Popen[bytes]:
+        return start_bench(node, [*options, "--api=embedded", "--spin", f"--config={node.own_conf}",
+                                  f"--node={node.number}", f"--engines={node.engines}"])
+
+
+def measure(trial: Trial, encrypted: Trial) -> list[float]:
+    """One value for each of COLUMNS."""
+    latency = trial.run(f"pingpong --duration={SECONDS} --warmup=0", "echo")[0]["latency_ns"]
+    arrivals = [f"arrivals --rate={ARRIVALS} --duration={SECONDS}"] * len(trial.nodes)
+    one_way = statistics.mean(report["latency_ns"]["p50"] for report in trial.run(*arrivals))
+    return [latency["p50"] / 1000, latency["p99"] / 1000, one_way / 1000,
+            trial.rate(64), trial.rate(1024), encrypted.rate(LONG) * LONG / 1e6]
+
+
+def print_table(results: dict[tuple[str, int], list[list[float]]]) -> None:
+    """A row for each transport and number of nodes, with the medians of its turns."""
+    print()
+    say(f"{'':20}" + "".join(f"{what:>12}" for what, _, _ in COLUMNS))
+    say(f"{'nodes':>20}" + "".join(f"{unit:>12}" for _, unit, _ in COLUMNS))
+    for (label, size), turns in results.items():
+        say(f"{label:15}{size:5}" + "".join(
+            f"{statistics.median(values):12,.{digits}f}"
+            for (_, _, digits), values in zip(COLUMNS, zip(*turns))))
+    print()
 
 
 def compare(ring: Ring, rounds: int) -> None:
-    """The transports take turns, so that other load on the host falls on both."""
-    labels, pair = ring.network.contenders, ring.nodes[:2]
-    title(f"{' and '.join(labels)} beside kernel UDP")
-    say("a cluster of two nodes: from a client on one to a client on the other")
-    say(f"at random times each sends {ARRIVALS:,} messages a second, which are timed one way")
+    """The transports take turns, so that other load on the host falls on all of them."""
+    network = ring.network
+    most = min(len(ring.nodes), len(CPUS)) if network.polls else 2
+    kind = PollingTrial if network.polls else Trial
+    title(f"{' and '.join(network.contenders)} beside kernel UDP")
+    if network.polls:
+        say("each node is embedded in coronet-bench, and polls on a CPU of its own (`idle: spin`);")
+        say(f"{len(CPUS)} CPUs have room for {most} of the nodes")
+    else:
+        say("there is no CPU for each node to poll on, so each client shares one with its daemon;")
+        say("the times are mostly those of switching between threads")
     say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
-    results: dict[str, list[list[float]]] = {label: [] for label in (KERNEL_UDP, *labels)}
-    for label in [*results] * rounds:
-        ring.restart(pair, label)
-        results[label].append([*measure(pair), measure_encrypted(ring, pair, label)])
-    for label in labels:
-        print()
-        say(f"{'':30}{label:>16}{KERNEL_UDP:>14}{'ratio':>8}")
-        for i, row in enumerate(ROWS):
-            ours, udp = (statistics.median(turn[i] for turn in results[of])
-                         for of in (label, KERNEL_UDP))
-            digits = 1 if row.endswith("]") else 0
-            say(f"{row:30}{ours:16,.{digits}f}{udp:14,.{digits}f}{ours / udp:8.2f}")
-    print()
-    say(ring.network.caveat)
+    key = Path(ring.conf).with_name("authkey")
+    key.touch(0o600)
+    key.write_bytes(os.urandom(256))
+    results: dict[tuple[str, int], list[list[float]]] = {
+        (label, size): [] for size in range(2, most + 1)
+        for label in (KERNEL_UDP, *network.contenders) if label != MEMIF or size == 2}
+    for row in [*results] * rounds:
+        results[row].append(measure(kind(ring, *row), kind(ring, *row, key)))
+    print_table(results)
+    say("Round trip: 64 B to another node, and its answer. One way: each node sends 64 B at")
+    say(f"{ARRIVALS:,} random times a second. Rates: one node sends; the 64 KiB are encrypted.")
+    say(network.caveat)
     say("docs/benchmark.md tells how to measure real hosts.")
 
 
@@ -157,7 +209,7 @@ def main() -> int:
         say(f"poll threads are pinned to the CPUs {', '.join(str(poll_cpu(n)) for n in nodes)}, "
             f"with `idle: {network.idle}`")
         ring = Ring(network, nodes, conf)
-        ring.configure(nodes, network.label)
+        ring.configure(nodes, network.label, network.idle)
         importlib.import_module(args.demo).demonstrate(nodes, conf)
         compare(ring, args.rounds)
         if "--keep" in options:

@@ -50,6 +50,7 @@ class Network(ABC):
     caveat: str
     token_ms: int
     idle: str
+    polls = False  # whether the measured nodes can have a CPU each
 
     @property
     def contenders(self) -> list[str]:
@@ -80,10 +81,11 @@ class Namespaces(Network):
     transport = "dpdk"
     caveat = ("A veth is no card: the sender's CPU carries each packet across the bridge and into\n"
               "   the receiver's buffer. memif is a poll-mode device in shared memory: like a\n"
-              "   card of the daemon's own, it takes no system call.")
+              "   card of the node's own, it takes no system call. It links only two nodes.")
     token_ms = 1000
     # A poll thread may keep its CPU if the three nodes' clients have others.
     idle = "spin" if len(CPUS) >= 6 else "yield"
+    polls = len(CPUS) >= 2
 
     def __init__(self) -> None:
         all_users = Path("/proc/self/uid_map").read_text("ascii").split()[2] == str(2**32 - 1)
@@ -93,7 +95,7 @@ class Namespaces(Network):
 
     @property
     def contenders(self) -> list[str]:
-        return [self.label, MEMIF]
+        return [self.label, MEMIF] if self.polls else [self.label]
 
     def _namespace(self, unshare: list[str], cleanup: contextlib.ExitStack) -> int:
         """Returns the id of a process that holds a new network namespace open."""

@@ -10,6 +10,7 @@ RUN_SECONDS = 180
 
 
 def compares(text, label):
-    """Whether the output has the table of this transport beside kernel UDP."""
-    return re.search(rf"{label} +kernel UDP +ratio\n(.*( +[1-9][\d,.]*){{2}} +[\d.]+\n){{5}}"
-                     r" *64 KiB, encrypted .*( +[\d,.]+){3}\n", text)
+    """Whether the output has one table, with this transport beside kernel UDP."""
+    figures = r" +2( +[1-9][\d,.]*){5} +[\d,.]+\n"
+    return text.count("[MB/s]") == 1 and re.search(
+        rf"\[MB/s\]\n +kernel UDP{figures}(.+\n)* +{label}{figures}", text)

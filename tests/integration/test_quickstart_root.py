@@ -76,7 +76,7 @@ def daemons(run):
 def order_book(build):
     with running(build, "three_books") as run:
         said = run.stdout.read()
-        expect(run.wait() == 0 and "three equal books" in said
+        expect(run.wait() == 0 and "three equal books" in said and "polls on a CPU" in said
                and compares(said, "DPDK af_xdp")
                and compares(said, "DPDK memif"), said)
 

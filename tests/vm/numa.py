@@ -100,10 +100,11 @@ def observe(g, build, case):
 
 def check(g, build, case):
     if case.transport == "rdma":
-        g.run(["vmctl", "rxe", "1"])
+        g.run(["modprobe", "-a", "rdma_rxe", "ib_uverbs", "rdma_ucm"])
+        g.run(["rdma", "link", "add", "rxe0", "type", "rxe", "netdev", "e0"])
     with open(f"{g.share_dir}/conf", "w", encoding="utf-8") as f:
         f.write(netns.conf_text(
-            {1: "10.9.0.10" if case.transport == "rdma" else "10.77.0.1"}, case.transport,
+            {1: "10.77.0.1"}, case.transport,
             {"idle": case.idle} | ({} if case.is_embedded else {"poll_core": 1}),
             {"state_dir": "/run/numa"} | ({"helper_cpus": 0} if case.is_embedded else {}))
             + "ipc {\nhugepage_budget: 0\n}\n" + case.section)

@@ -92,6 +92,8 @@ CASES = (
     Case("a CPU outside the cpuset", in_group("cpuset", cpuset_cpus=0),
          "^FIX +CPU 1: .*cpuset", "Cannot pin the poll thread to CPU 1", device="",
          totem={"poll_core": 1}, short=True),
+    Case("NUMA: a node outside the cpuset", in_group("mems", cpuset_mems=0), "CPU 1",
+         "Cannot prefer the poll thread's NUMA node 1", device="", totem={"poll_core": 1}),
     Case("a CPU quota", in_group("quota", cpu_max="'100000 100000'"),
          r"^FIX +CPU quota: .*cpu\.max", r"will be throttled: .*cpu\.max", device="",
          totem={"idle": "yield"}, short=True),

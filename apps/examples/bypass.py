@@ -174,11 +174,12 @@ def compare(ring: Ring, rounds: int) -> None:
     title(f"{' and '.join(network.contenders)} beside kernel UDP")
     if network.polls:
         say("each node is embedded in coronet-bench, and polls on a CPU of its own (`idle: spin`);")
-        say(f"{len(CPUS)} CPUs have room for {most} of the nodes")
+        say(f"{len(CPUS)} CPUs have room for {most} nodes; other load on them adds milliseconds")
     else:
         say("there is no CPU for each node to poll on, so each client shares one with its daemon;")
         say("the times are mostly those of switching between threads")
-    say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
+    say("same settings, and links that carry one packet at a time; "
+        + (f"median of {rounds} turns" if rounds > 1 else "one turn each"))
     key = Path(ring.conf).with_name("authkey")
     key.touch(0o600)
     key.write_bytes(os.urandom(256))

@@ -152,7 +152,7 @@ def bypass(argv, tree, env, full):
     root's run, which changes the host's hugepages."""
     labels = {"--dpdk": "DPDK af_packet", "--rdma": "RDMA soft RoCE"}
     more = (["--dpdk", "--orderbook"], ["--rdma"], ["--rdma", "--orderbook"])
-    for options in (["--dpdk"], *more * full):
+    for options in (["--dpdk", "--brief"], *more * full):
         done = subprocess.run([*argv, *options], cwd=tree, env=env, stdin=subprocess.DEVNULL,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=BUILD_SECONDS, check=False)

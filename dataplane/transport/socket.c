@@ -4,6 +4,8 @@
  */
 #include "dataplane/transport/socket.h"
 
+#include "rings/process/cancel.h"
+
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -328,8 +330,9 @@ uint32_t cn_socket_segment_of(struct mmsghdr *m)
 
 /*
  * Sending and receiving. A lone datagram is mostly one that somebody waits for, so it takes the
- * call for which the kernel copies the least. glibc's wrappers are bypassed: as cancellation points
- * they cost two atomic operations, and a step of the poll loop must not be cancelled halfway.
+ * call for which the kernel copies the least. The calls are libc's, since a preloaded socket
+ * library need not replace syscall(). They are cancellation points, so cancellation is deferred:
+ * an embedded node whose step ended halfway could be neither polled nor closed.
  */
 
 /** @return the result of a call for one message, as sendmmsg() and recvmmsg() give it. */
@@ -342,8 +345,7 @@ static int one_message(struct mmsghdr *m, long len)
 	return 1;
 }
 
-/* Sending and receiving call libc, since a preloaded socket library need not replace syscall(). */
-int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n)
+static int send_messages(int fd, struct mmsghdr *m, uint32_t n)
 {
 	const struct msghdr *h = &m->msg_hdr;
 
@@ -354,7 +356,7 @@ int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n)
 				      h->msg_name, h->msg_namelen));
 }
 
-int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
+static int receive_messages(int fd, struct mmsghdr *m, uint32_t n)
 {
 	struct msghdr *h = &m->msg_hdr;
 	long room = (long)h->msg_iov->iov_len;
@@ -370,4 +372,22 @@ int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
 		h->msg_name, &h->msg_namelen);
 	h->msg_flags = len > room ? MSG_TRUNC : 0;
 	return one_message(m, CN_MIN(len, room));
+}
+
+int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n)
+{
+	int before = cn_cancel_off();
+	int rc = send_messages(fd, m, n);
+
+	cn_cancel_on(before);
+	return rc;
+}
+
+int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
+{
+	int before = cn_cancel_off();
+	int rc = receive_messages(fd, m, n);
+
+	cn_cancel_on(before);
+	return rc;
 }

@@ -13,6 +13,7 @@
 #define CN_LOCK_H
 
 #include "rings/base/bits.h"
+#include "rings/process/cancel.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -104,21 +105,6 @@ static inline void cn_lock_release(struct cn_lock *l)
 static inline void cn_lock_order(void)
 {
 	__atomic_signal_fence(__ATOMIC_SEQ_CST);
-}
-
-/** Defers cancellation. @return the argument for cn_cancel_on() @role any */
-static inline int cn_cancel_off(void)
-{
-	int before = PTHREAD_CANCEL_ENABLE;
-
-	(void)pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &before); /* a valid state */
-	return before;
-}
-
-/** The thread can be cancelled again if it could before. @return nothing @role any */
-static inline void cn_cancel_on(int before)
-{
-	(void)pthread_setcancelstate(before, NULL); /* a valid state */
 }
 
 /**

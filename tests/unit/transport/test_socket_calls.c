@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/socket.h"
 
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 /* after those that it wants before it */
@@ -17,6 +18,7 @@ __attribute__((used)) long library_call(int fd);
 
 long library_call(int fd)
 {
+	pthread_testcancel(); /* as libc's calls do */
 	return fd == LIBRARY_FD ? 1 : -1;
 }
 
@@ -40,9 +42,32 @@ static void every_form_reaches_the_library(void **state)
 	}
 }
 
+static void *call_while_cancelled(void *is_done)
+{
+	int after;
+
+	assert_int_equal(pthread_cancel(pthread_self()), 0);
+	every_form_reaches_the_library(NULL);
+	assert_int_equal(pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &after), 0);
+	*(bool *)is_done = after == PTHREAD_CANCEL_ENABLE;
+	return NULL;
+}
+
+static void no_form_is_a_cancellation_point(void **state)
+{
+	pthread_t thread;
+	bool is_done = false;
+
+	(void)state;
+	assert_int_equal(pthread_create(&thread, NULL, call_while_cancelled, &is_done), 0);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	assert_true(is_done);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(every_form_reaches_the_library)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(every_form_reaches_the_library),
+		cmocka_unit_test(no_form_is_a_cancellation_point)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

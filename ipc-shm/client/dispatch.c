@@ -265,14 +265,16 @@ static enum turn next(
 	return turn;
 }
 
-/* Waits until there is something to take, or the daemon is gone. */
-static void wait_readable(struct cn_conn *c)
+/* Waits until there is something to take, or the daemon is gone. Returns false if this process has
+ * closed the socket, which a polling daemon's heartbeat hides from cn_conn_is_dead(). */
+static bool wait_readable(struct cn_conn *c)
 {
 	struct pollfd p = {.fd = c->fd, .events = POLLIN};
 
 	if (poll(&p, 1, -1) > 0 && (p.revents & (POLLHUP | POLLERR)) != 0) {
 		__atomic_store_n(&c->common->dead, true, __ATOMIC_RELAXED); /* for good */
 	}
+	return (p.revents & POLLNVAL) == 0;
 }
 
 bool cn_dispatch_is_way(cs_dispatch_flags_t flags)
@@ -317,6 +319,8 @@ cs_error_t cn_dispatch(struct cn_conn *c, cs_dispatch_flags_t flags, cn_dispatch
 		if (!waits) {
 			return nothing;
 		}
-		wait_readable(c);
+		if (!wait_readable(c)) {
+			return CS_ERR_LIBRARY;
+		}
 	}
 }

@@ -7,6 +7,7 @@
 
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
+#include "rings/base/clock.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
@@ -325,6 +326,24 @@ static void dispatch__daemon_gone__rest_of_the_events_then_library(void **state)
 	assert_int_equal(dispatch(CS_DISPATCH_ONE), CS_ERR_LIBRARY);
 	assert_int_equal(dispatch(CS_DISPATCH_ALL), CS_ERR_LIBRARY);
 	assert_true(cn_conn_is_dead(conn, false));
+}
+
+static void dispatch__socket_closed_beside_a_heartbeat__library(void **state)
+{
+	const int fd = cn_dispatch_fd(conn); /* this reads the bell's byte, so no recv() fails */
+	bool is_fresh = false;
+
+	(void)state;
+	conn->fd = dup(fd);
+	(void)close(conn->fd);
+	/* A call that spins outlasts every heartbeat. A busy host makes it outlast only some. */
+	for (int i = 0; i < 50 && !is_fresh; i++) {
+		page.heartbeat_ns = cn_clock_read(CLOCK_MONOTONIC_COARSE) + CN_MS(10);
+		assert_int_equal(dispatch(CS_DISPATCH_BLOCKING), CS_ERR_LIBRARY);
+		is_fresh = cn_clock_read(CLOCK_MONOTONIC_COARSE) <= page.heartbeat_ns;
+	}
+	conn->fd = fd;
+	assert_true(is_fresh);
 }
 
 /* An edge-triggered loop hears of the hang-up once, and asks once. */
@@ -754,6 +773,7 @@ int main(void)
 		T(dispatch__shut_in_a_callback__bad_handle),
 		T(dispatch__daemon_gone__rest_of_the_events_then_library),
 		T(dispatch__daemon_gone_a_moment_after_it_was_there__library),
+		T(dispatch__socket_closed_beside_a_heartbeat__library),
 		T(dispatch__no_memory_for_a_long_event__stays_for_later),
 		T(dispatch__broken_ring__library),
 		T(aside__ring_half_full__moved_out_and_served_first),

@@ -11,6 +11,7 @@
 #include "controlplane/preflight/preflight.h"
 #include "controlplane/storage/durable_file.h"
 #include "dataplane/transport/crypto/secret.h"
+#include "rings/process/thread_names.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -134,7 +135,7 @@ static void *control_main(void *arg)
 	int rc = cn_log_open_callback(
 		t->options.log != NULL ? t->options.log : drop_line, t->options.log_context);
 
-	(void)pthread_setname_np(pthread_self(), "coronet-control"); /* only a name */
+	(void)pthread_setname_np(pthread_self(), CN_THREAD_NAMES_CONTROL); /* it fits */
 	if (rc != 0) {
 		(void)snprintf(t->error, sizeof t->error, "log thread: %s", strerrordesc_np(-rc));
 	}

@@ -76,7 +76,7 @@ LAYERS = {
                           "controlplane/storage", "ipc-shm/server", "rings"],
     "controlplane/embedded": ["controlplane/config", "controlplane/engines", "controlplane/host",
                               "controlplane/log", "controlplane/preflight", "dataplane/core",
-                              "controlplane/storage", "rings/wake"],
+                              "controlplane/storage", "rings/process", "rings/wake"],
     "ipc-shm/include": ["ipc-shm/include"],
     "ipc-shm/proto": ["rings/ring", "rings/wake"],
     "ipc-shm/server": ["ipc-shm/proto", "rings"],

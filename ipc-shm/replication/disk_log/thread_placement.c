@@ -3,6 +3,7 @@
 #include "ipc-shm/replication/disk_log/thread_placement.h"
 
 #include "rings/process/cpu_list.h"
+#include "rings/process/thread_names.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -17,6 +18,21 @@ __attribute__((constructor)) static void record_initial_cpus(void)
 {
 	(void)sched_getaffinity(
 		0, sizeof initial_cpus, &initial_cpus); /* or else the set is empty */
+}
+
+/** An embedded node keeps its control thread off the poll cores, unless it knows no other CPU. */
+static bool follow_node(pthread_t thread)
+{
+	const pid_t control = cn_thread_names_find(CN_THREAD_NAMES_CONTROL);
+	cpu_set_t helpers;
+	cpu_set_t own;
+
+	if (control == 0 || sched_getaffinity(control, sizeof helpers, &helpers) != 0 ||
+		sched_getaffinity(0, sizeof own, &own) != 0) {
+		return false;
+	}
+	const bool shares_one_cpu = CPU_COUNT(&own) == 1 && CPU_EQUAL(&helpers, &own);
+	return !shares_one_cpu && pthread_setaffinity_np(thread, sizeof helpers, &helpers) == 0;
 }
 
 int cn_thread_placement_apply(pthread_t thread)
@@ -35,6 +51,9 @@ int cn_thread_placement_apply(pthread_t thread)
 				       pthread_setaffinity_np(thread, sizeof cpus, &cpus) == 0
 			       ? 0
 			       : -EINVAL;
+	}
+	if (follow_node(thread)) {
+		return 0;
 	}
 	if (is_realtime && CPU_COUNT(&cpus) == 1) {
 		memset(&cpus, 0xff, sizeof cpus);

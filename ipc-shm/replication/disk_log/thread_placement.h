@@ -15,7 +15,9 @@
 
 /**
  * Takes a new thread out of a real-time policy, and gives it the CPUs of that variable. The default
- * is the CPUs with which the process started; all, if that is one and the caller is real-time.
+ * is the CPUs of an embedded node's control thread, unless that shares the caller's only CPU.
+ * Otherwise it is those with which the process started; all, if that is one and the caller is
+ * real-time.
  *
  * @return 0; -EINVAL: the variable is no list of CPUs, or the process may use none of them
  * @role any

@@ -174,7 +174,7 @@ def compare(ring: Ring, rounds: int) -> None:
     title(f"{' and '.join(network.contenders)} beside kernel UDP")
     if network.polls:
         say("each node is embedded in coronet-bench, and polls on a CPU of its own (`idle: spin`);")
-        say(f"{len(CPUS)} CPUs have room for {most} nodes; other load on them adds milliseconds")
+        say(f"{most} nodes take {most} of {len(CPUS)} CPUs; other load on those adds milliseconds")
     else:
         say("there is no CPU for each node to poll on, so each client shares one with its daemon;")
         say("the times are mostly those of switching between threads")
@@ -191,6 +191,8 @@ def compare(ring: Ring, rounds: int) -> None:
     print_table(results)
     say("Round trip: 64 B to another node, and its answer. One way: each node sends 64 B at")
     say(f"{ARRIVALS:,} random times a second. Rates: one node sends; the 64 KiB are encrypted.")
+    say(f"Each figure is of {SECONDS} s, with coronet-bench's checks of every message. In a")
+    say("virtual machine the shortest times also depend on where the hypervisor puts the CPUs.")
     say(network.caveat)
     say("docs/benchmark.md tells how to measure real hosts.")
 

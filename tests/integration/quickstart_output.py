@@ -11,6 +11,6 @@ RUN_SECONDS = 180
 
 def compares(text, label):
     """Whether the output has one table, with this transport beside kernel UDP."""
-    figures = r" +2( +[1-9][\d,.]*){5} +[\d,.]+\n"
+    figures = r" +2( +(0\.)?[1-9][\d,.]*){5} +[\d,.]+\n"
     return text.count("[MB/s]") == 1 and re.search(
         rf"\[MB/s\]\n +kernel UDP{figures}(.+\n)* +{label}{figures}", text)

@@ -22,8 +22,7 @@
 
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
 #define CHECK_NS 2000000u
-/** The coarse clock lags by less than this. A heartbeat further ahead is of another time namespace.
- */
+/** Most lag of the coarse clock. A heartbeat further ahead comes from another time namespace. */
 #define COARSE_LAG_MAX CN_MS(20)
 /**
  * Room in the submit ring that only calls without a body may take [bytes]. Without a Totem ring

@@ -12,7 +12,7 @@
 
 #include "ipc-shm/server/desk_client.h"
 
-/** Most recent senders. Each adds a load to every idle poll. */
+/** The limit on recent senders. Each adds a load to every idle poll. */
 #define CN_IDLE_RECENT_MAX 64u
 
 /** What a check of one client reads. The client's own struct would cost further cache misses. */

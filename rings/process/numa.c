@@ -14,8 +14,7 @@
 #include <unistd.h>
 
 #define NODES_DIR "/sys/devices/system/node/"
-/* A set of nodes has the layout and the text of a set of CPUs. The kernel wants its length plus 1.
- */
+/* A set of NUMA nodes is kept in a cpu_set_t. The kernel wants the number of its bits plus 1. */
 #define MASK_BITS (CPU_SETSIZE + 1UL)
 
 static bool read_list(const char *path, cpu_set_t *set)

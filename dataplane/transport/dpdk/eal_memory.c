@@ -76,8 +76,8 @@ static bool has_card_elsewhere(const struct cn_dpdk_conf *conf, int node)
 
 	cn_eal_device_list(conf, &devices);
 	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {
-		(void)cn_sysfs_pci_dir(
-			d->name, dir); /* a virtual device has none, and so no node */
+		/* A virtual device has no such directory, and so no NUMA node. */
+		(void)cn_sysfs_pci_dir(d->name, dir);
 		int64_t own = cn_cgroup_number(dir, "/numa_node", "");
 		if (own >= 0 && own != node) {
 			return true;

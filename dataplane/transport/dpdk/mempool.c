@@ -333,9 +333,10 @@ static uint64_t lacp_bytes(const struct cn_dpdk_conf *conf)
 	return bytes;
 }
 
-/** Without a card's node the poll thread's counts. The node's own DPDK has its memory there
- * already, if that was possible. A virtual device only reports the node of the lcore that has
- * probed it. */
+/**
+ * The NUMA node for the pools: the card's, or else the poll thread's. A virtual device only reports
+ * where it was probed. A DPDK that Coronet has started took its memory at the poll thread already.
+ */
 static int socket_of(const struct cn_dpdk_port_conf *port)
 {
 	int socket = cn_ethdev_socket(port);

@@ -4,6 +4,7 @@
  * on stderr before the daemon goes into the background, with an exit status of its own.
  */
 #include "apps/coronetd/daemonize.h"
+#include "apps/coronetd/device_wait.h"
 #include "apps/coronetd/options.h"
 #include "apps/coronetd/process_name.h"
 #include "apps/coronetd/state_import.h"
@@ -183,6 +184,7 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		.runtime_dir = d->runtime_dir,
 		.engine_dir = engine_dir_of(d),
 		.version = cn_version_text(),
+		.await_device = cn_device_wait,
 		.exact_bind = d->loaded.env.nodeid != 0};
 	struct cn_control *control = NULL;
 	enum cn_exit_status status;
@@ -209,6 +211,8 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();
 		status = serve(d, control);
+	} else if (cn_device_wait_was_stopped()) {
+		status = CN_EXIT_OK;
 	} else {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "%s", errbuf);
 		cn_control_close(control);

@@ -16,6 +16,7 @@ coronetd_args = [
 coronetd_exe = executable('coronetd',
   '../../controlplane/engines/engine_assert.c',
   'daemonize.c',
+  'device_wait.c',
   'main.c',
   'options.c',
   'process_name.c',

@@ -215,6 +215,7 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	struct cn_planes_conf pc = {.conf = conf,
 		.engine_dir = c->conf.engine_dir,
 		.exact_bind = c->conf.exact_bind,
+		.await_device = c->conf.await_device,
 		.follows_crash = c->conf.follows_crash,
 		.embedded = c->conf.guest != NULL,
 		.watched = c->conf.guest == NULL || c->conf.guest->watcher != NULL,

@@ -102,7 +102,7 @@ struct cn_transport_ops {
 	 * @param conf   settings as for open(); `pool` is not there yet
 	 * @param pool   the pool that will be made; its `source` is set
 	 * @param errbuf [errlen, empty] what is wrong, on failure; else what was allocated
-	 * @return 0; -errno
+	 * @return 0; -EADDRNOTAVAIL: the device is not there yet, and a later call may work; -errno
 	 * @role control, before the poll core runs
 	 */
 	int (*memory)(const struct cn_transport_conf *conf, struct cn_pool_conf *pool, char *errbuf,

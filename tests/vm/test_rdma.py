@@ -35,6 +35,7 @@ from vmtest import Failed, NotRun
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 import netns      # pylint: disable=wrong-import-position
+import vsrun      # pylint: disable=wrong-import-position
 
 # Nodes that are killed, in this order. The short form kills the representative.
 KILLED = (1, 2, 3) * 4
@@ -132,6 +133,14 @@ def ring(g, build, data, idle, kills, full=True):
     return f"{text}; killed, to the others' ring: {times} ms\n" + "\n".join(said)
 
 
+def waiting(r, i, missing):
+    """Starts a daemon, which has to say what it waits for."""
+    daemon = r.daemons[i] = r.g.popen(r.argv(i), env=r.env(i))
+    vsrun.wait_for(lambda: re.search(f"Waiting for .*{missing}", daemon.text), 60,
+                   lambda: f"the daemon does not wait:\n{daemon.text}")
+    return daemon
+
+
 def foreseen(g, r, text):
     """`coronet doctor` objects to the RDMA port exactly where the daemon does not start."""
     device = "device: rxe0"
@@ -149,7 +158,12 @@ def foreseen(g, r, text):
         fixes = re.findall(r"^FIX +RDMA: (?!only \d+ bytes).*", found, re.M)
         if len(fixes) != bool(says) or (says and says not in fixes[0]):
             raise Failed(f"doctor should say {says}:\n{found}")
-        if says and g.run(r.argv(1), env=r.env(1), check=False, timeout=60).status == 0:
+        if says in ("partition key", "no RDMA device has"):
+            daemon = waiting(r, 1, says)
+            daemon.signal(signal.SIGTERM)
+            daemon.wait(30)
+            ended_well(r)
+        elif says and g.run(r.argv(1), env=r.env(1), check=False, timeout=60).status == 0:
             raise Failed(f"the daemon has started although doctor says {says}")
     g.run(["ip", "addr", "del", "10.9.0.99/32", "dev", "b0"])
 

@@ -89,6 +89,23 @@ static void print_peers(const struct cn_stats_page *p, FILE *out)
 	}
 }
 
+static void print_data_path(const struct cn_stats_page *p, FILE *out)
+{
+	uint64_t fallbacks = value(p, "group_fallbacks");
+	bool is_joined = value(p, "group") != 0;
+
+	if (fallbacks == 0) {
+		(void)fputs(is_joined ? "multicast\n" : "connections\n", out);
+	} else if (!is_joined) {
+		(void)fputs("connections, because the multicast group is not joined\n", out);
+	} else {
+		(void)fprintf(out,
+			"connections to %" PRIu64 " of %" PRIu64
+			" nodes, which multicast does not reach\n",
+			fallbacks, value(p, "connected"));
+	}
+}
+
 static bool is_trouble(const char *name)
 {
 	for (size_t i = 0; i < CN_ARRAY_LEN(troubles); i++) {
@@ -113,9 +130,9 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 	(void)fprintf(out, ": %s, %s, GID ", value(p, "link_up") != 0 ? "up" : "down",
 		kind < CN_ARRAY_LEN(kinds) ? kinds[kind] : "of an unknown kind");
 	print_gid(p, out);
-	(void)fprintf(out, ", path MTU %" PRIu64 ", datagrams up to %" PRIu64 ", data by %s\n",
-		value(p, "mtu"), value(p, "datagram"),
-		value(p, "group") != 0 ? "multicast" : "connections");
+	(void)fprintf(out, ", path MTU %" PRIu64 ", datagrams up to %" PRIu64 ", data by ",
+		value(p, "mtu"), value(p, "datagram"));
+	print_data_path(p, out);
 	(void)fprintf(out,
 		"queues: receive %" PRIu64 " of %" PRIu64 ", send %" PRIu64
 		" per node, completion %" PRIu64 "; buffers: %" PRIu64 " of %" PRIu64

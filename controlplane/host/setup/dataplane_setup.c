@@ -196,6 +196,7 @@ static int take_memory(
 	int rc = cn_uplink_prepare(&p->uplink, p->conf,
 		&(struct cn_uplink_want){.exact_bind = conf->exact_bind,
 			.watched = conf->watched,
+			.await_device = conf->await_device,
 			.priority = p->realtime ? POLL_PRIORITY : 0},
 		&data, errbuf, errlen);
 	size_t size;

@@ -66,10 +66,11 @@ struct cn_planes_conf {
 	const char *engine_dir;     /**< directory of engine modules */
 	bool exact_bind;    /**< the local node was named: bind its address, several on one host */
 	bool follows_crash; /**< the previous daemon did not stop in order */
-	bool embedded;      /**< the application runs the poll core: start no thread */
-	bool watched;       /**< a watcher is started to report a crash */
-	bool realtime;      /**< run the poll thread as real-time, below the control thread */
-	uint32_t n_clients; /**< most client handles */
+	bool (*await_device)(const char *missing); /**< as in struct cn_uplink_want */
+	bool embedded;            /**< the application runs the poll core: start no thread */
+	bool watched;             /**< a watcher is started to report a crash */
+	bool realtime;            /**< run the poll thread as real-time, below the control thread */
+	uint32_t n_clients;       /**< most client handles */
 	struct cn_office *office; /**< of the engines on the control plane; outlives the planes */
 	struct cn_map *keys;      /**< for engines; outlive the planes */
 	struct cn_map *stats;

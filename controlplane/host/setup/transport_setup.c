@@ -249,8 +249,11 @@ int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 		return fall_back(u, errbuf) ? 0 : -ENOENT;
 	}
 	if (u->ops->memory != NULL) {
-		errbuf[0] = '\0';
-		rc = u->ops->memory(&u->tc, pool, errbuf, (uint32_t)errlen);
+		do {
+			errbuf[0] = '\0';
+			rc = u->ops->memory(&u->tc, pool, errbuf, (uint32_t)errlen);
+		} while (rc == -EADDRNOTAVAIL && want->await_device != NULL &&
+			 want->await_device(errbuf));
 	}
 	if (u->ops->memory != NULL && rc == 0) {
 		(void)snprintf(u->memory, sizeof u->memory, "%s", errbuf);

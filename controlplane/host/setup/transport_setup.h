@@ -35,6 +35,9 @@ struct cn_uplink_want {
 	bool exact_bind; /**< bind exactly the own address */
 	bool watched;    /**< a watcher is started to report a crash */
 	int priority;    /**< SCHED_RR of poll threads; 0: none */
+	/** Is called between attempts at a device that is not there yet. False, or NULL: give up.
+	 */
+	bool (*await_device)(const char *missing);
 };
 
 /**

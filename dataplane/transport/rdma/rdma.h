@@ -115,6 +115,9 @@ struct cn_rdma_group {
 	bool asked; /**< an answer is to come */
 	cn_ns next_at;
 	cn_ns backoff;
+	uint32_t n_fallbacks; /**< rdma.group_fallbacks, from the poll thread; atomic */
+	uint32_t n_reported;  /**< the same as the log has it */
+	cn_ns report_at;      /**< when a difference between the two is logged; 0: there is none */
 };
 
 /** The port as last opened, for the poll thread to read while it is being opened again. */

@@ -22,6 +22,9 @@
 #define REVIVE_ATTEMPTS 5u
 /** Longest wait for the last receive of the datagrams' queue pair; see cn_rdma_qp_stop(). */
 #define DRAIN_MAX CN_MS(50)
+/** A fallback is logged once it has lasted so long: each join and each connection begins with one.
+ */
+#define FALLBACK_REPORT_DELAY CN_SEC(3)
 
 static void tell(struct cn_rdma_cm *m, const struct cn_rdma_note *n)
 {
@@ -169,10 +172,41 @@ void cn_rdma_group_revive(struct cn_rdma_cm *m, cn_ns now)
 	tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_REVIVED});
 }
 
+static void report_fallbacks(struct cn_rdma_cm *m, cn_ns now)
+{
+	struct cn_rdma_group *g = &m->group;
+	uint32_t n = __atomic_load_n(&g->n_fallbacks, __ATOMIC_RELAXED);
+	const char *device = m->port->ctx->device->name;
+
+	if (n == g->n_reported || !m->port_up) {
+		g->report_at = 0;
+		return;
+	}
+	if (g->report_at == 0) {
+		g->report_at = now + FALLBACK_REPORT_DELAY;
+	}
+	if (now < g->report_at) {
+		return;
+	}
+	g->n_reported = n;
+	g->report_at = 0;
+	if (n == 0) {
+		cn_rdma_report_add(&m->report, "%s no longer falls back from multicast", device);
+		return;
+	}
+	cn_rdma_report_add(&m->report,
+		"%s sends data to %u of the nodes by connection, because %s: check %s", device, n,
+		g->joined ? "multicast does not reach them" : "it cannot join the multicast group",
+		m->port->ethernet
+			? "the switches' IGMP snooping and querier"
+			: "that each port has the rate and MTU of the subnet manager's group");
+}
+
 cn_ns cn_rdma_group_keep(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct cn_rdma_group *g = &m->group;
 
+	report_fallbacks(m, now);
 	if (m->drain_at != 0) {
 		if (!m->drained && m->drain_at > now) {
 			return m->drain_at;

@@ -82,21 +82,24 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 	uint64_t number = t->face.number;
 	uint64_t connected = 0;
 	uint64_t bulk = 0;
+	uint32_t fallbacks = 0;
 	uint32_t at = t->stats_at;
 
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		if (state_of(t, &t->peer[i]) == CN_RDMA_PAGE_CONNECTED) {
 			connected++;
 			bulk += cn_rdma_bulk_of(t->peer[i].link) != NULL;
+			fallbacks += port->multicast && (t->group == NULL || !t->peer[i].in_group);
 		}
 	}
+	__atomic_store_n(&t->cm.group.n_fallbacks, fallbacks, __ATOMIC_RELAXED);
 	const uint64_t values[N_VALUES] = {t->up, t->face.kind, t->face.mtu, t->datagram,
 		be64toh(t->face.gid.global.subnet_prefix), be64toh(t->face.gid.global.interface_id),
 		t->up && t->group != NULL && port->multicast, t->n_peers, connected, bulk,
 		port->srq_depth, t->srq_posted, port->sq_depth,
 		__atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
 		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n, port->mem.n_free,
-		t->face.rq_depth, t->rq_posted, port->window, t->face.thread_domain};
+		t->face.rq_depth, t->rq_posted, port->window, t->face.thread_domain, fallbacks};
 	cn_stats_page_set(p, at, values, N_VALUES);
 	at += N_VALUES;
 	cn_stats_page_set(p, at, (const uint64_t *)&t->rdma, N_STATS);

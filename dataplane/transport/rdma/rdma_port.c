@@ -42,6 +42,12 @@ void cn_rdma_port_control_address(const struct cn_rdma_port *p, struct ibv_ah_at
 
 /* Finding it. */
 
+/** A driver, a device or an address that is missing may still come; see cn_rdma_port_open(). */
+static int start_error(int err)
+{
+	return err == ENODEV || err == ENOENT || err == ENXIO ? -EADDRNOTAVAIL : -err;
+}
+
 static int no_manager(int err, char *errbuf, uint32_t errlen)
 {
 	if (err == EACCES || err == EPERM) {
@@ -55,7 +61,7 @@ static int no_manager(int err, char *errbuf, uint32_t errlen)
 			"rdma_ucm, and the driver of the device",
 			strerrordesc_np(err));
 	}
-	return -err;
+	return start_error(err);
 }
 
 static int no_device(const struct cn_rdma_port *p, int err, char *errbuf, uint32_t errlen)
@@ -73,7 +79,7 @@ static int no_device(const struct cn_rdma_port *p, int err, char *errbuf, uint32
 		"address must be on the network device of the RDMA port",
 		strerrordesc_np(err), p->conf.device != NULL ? "; rdma.device is " : "",
 		p->conf.device != NULL ? p->conf.device : "");
-	return -err;
+	return start_error(err);
 }
 
 static int bind_address(
@@ -105,7 +111,17 @@ static int bind_address(
 	if (p->listener->verbs == NULL) {
 		return no_device(p, ENODEV, errbuf, errlen);
 	}
-	p->ctx = p->listener->verbs;
+	/* librdmacm shares the listener's context with the whole process, and each event of a
+	 * context goes to one reader. There, the port would take an embedding application's events.
+	 */
+	p->ctx = p->v->device_open(p->listener->verbs->device);
+	if (p->ctx == NULL) {
+		int err = cn_verbs_error();
+
+		(void)snprintf(errbuf, errlen, "%s cannot be opened: %s; see the kernel's log",
+			p->listener->verbs->device->name, strerrordesc_np(err));
+		return start_error(err);
+	}
 	p->number = p->listener->port_num;
 	return 0;
 }
@@ -154,7 +170,7 @@ static int find_pkey(struct cn_rdma_port *p, int n, char *errbuf, uint32_t errle
 	(void)snprintf(errbuf, errlen,
 		"port %u of %s has no partition key 0x%04x: the subnet manager assigns them",
 		p->number, p->ctx->device->name, (unsigned)p->conf.pkey);
-	return -ENOENT;
+	return -EADDRNOTAVAIL;
 }
 
 /** The configured one, or the address's own. @return false: the port has no such index */
@@ -225,7 +241,7 @@ static bool has_address(const struct cn_rdma_port *p, const struct cn_addr *loca
 	}
 	(void)cn_socket_address(local, &a);               /* the port was found by it */
 	((struct sockaddr_in *)(void *)&a)->sin_port = 0; /* at the same place in IPv6 */
-	has = p->v->bind(id, (struct sockaddr *)&a) == 0 && id->verbs == p->ctx &&
+	has = p->v->bind(id, (struct sockaddr *)&a) == 0 && id->verbs == p->listener->verbs &&
 	      id->port_num == p->number;
 	(void)p->v->id_destroy(id); /* nothing came of it */
 	return has;
@@ -507,7 +523,10 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 		(void)v->pd_close(p->pd);
 		p->pd = NULL;
 	}
-	p->ctx = NULL; /* the listener's */
+	if (p->ctx != NULL) {
+		(void)v->device_close(p->ctx);
+		p->ctx = NULL;
+	}
 	if (p->listener != NULL) {
 		(void)v->id_destroy(p->listener);
 		p->listener = NULL;

@@ -15,7 +15,7 @@
  * @param conf settings of the transport; the pool is not needed
  * @param ret  the port, the caller's
  * @param errbuf [errlen] what is wrong and what to do, on failure
- * @return 0; -errno
+ * @return 0; -EADDRNOTAVAIL: the driver, the address or the partition is not there yet; -errno
  * @role control, at start
  */
 CN_MUST_CHECK int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *conf,

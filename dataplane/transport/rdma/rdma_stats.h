@@ -110,6 +110,7 @@ struct cn_rdma_cm_stats {
 	X(rq_depth, "receive buffers of each connection; 0: they share one queue") \
 	X(rq_posted, "receive buffers that connections have of their own")         \
 	X(window, "largest window that the queues hold [frames]")                  \
-	X(thread_domain, "1: connections are posted to without a lock")
+	X(thread_domain, "1: connections are posted to without a lock")            \
+	X(group_fallbacks, "connected nodes that get data by connection because multicast fails")
 
 #endif

@@ -56,7 +56,7 @@ static int port_query(struct ibv_context *c, uint8_t port, struct ibv_port_attr 
 
 static int async_get(struct ibv_context *c, struct ibv_async_event *ret)
 {
-	/* The descriptor is shared with the connection library, so it is looked at first. */
+	/* The descriptor blocks, so it is polled first. */
 	struct pollfd p = {.fd = c->async_fd, .events = POLLIN};
 
 	if (poll(&p, 1, 0) != 1) {
@@ -115,6 +115,8 @@ const struct cn_verbs cn_verbs_system = {
 	.join = rdma_join_multicast,
 	.leave = rdma_leave_multicast,
 	.denied = denied,
+	.device_open = ibv_open_device,
+	.device_close = ibv_close_device,
 	.device_query = ibv_query_device,
 	.port_query = port_query,
 	.pkey_query = ibv_query_pkey,

@@ -40,6 +40,8 @@ struct cn_verbs {
 
 	/* Devices and what they give. */
 	bool (*denied)(char *ret, size_t cap); /**< names a device that we may not open, if any */
+	struct ibv_context *(*device_open)(struct ibv_device *d);
+	int (*device_close)(struct ibv_context *c);
 	int (*device_query)(struct ibv_context *c, struct ibv_device_attr *ret);
 	int (*port_query)(struct ibv_context *c, uint8_t port, struct ibv_port_attr *ret);
 	int (*pkey_query)(struct ibv_context *c, uint8_t port, int index, __be16 *ret);

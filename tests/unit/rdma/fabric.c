@@ -69,10 +69,25 @@ enum ibv_mtu fabric_mtu(uint32_t host)
 
 static uint32_t host_of_context(struct ibv_context *c)
 {
-	return (uint32_t)(CN_CONTAINER_OF(c, struct host, context) - fabric_hosts);
+	return (uint32_t)(CN_CONTAINER_OF(c->device, struct host, device) - fabric_hosts);
 }
 
 /* Objects. */
+
+static struct ibv_context *device_open(struct ibv_device *d)
+{
+	struct ibv_context *c = fabric_make(sizeof *c);
+
+	c->device = d;
+	c->async_fd = -1;
+	return c;
+}
+
+static int device_close(struct ibv_context *c)
+{
+	fabric_drop(c);
+	return 0;
+}
 
 static int device_query(struct ibv_context *c, struct ibv_device_attr *a)
 {
@@ -119,8 +134,13 @@ static int gid_query(struct ibv_context *c, uint8_t port, int i, union ibv_gid *
 
 static int async_get(struct ibv_context *c, struct ibv_async_event *ret)
 {
-	struct host *h = CN_CONTAINER_OF(c, struct host, context);
+	struct host *h = &fabric_hosts[host_of_context(c)];
 
+	if (c == &h->context && fabric.n_foreign_events != 0) {
+		fabric.n_foreign_events--;
+		*ret = (struct ibv_async_event){.event_type = IBV_EVENT_CQ_ERR};
+		return 0;
+	}
 	if (h->n_async == 0) {
 		errno = EAGAIN;
 		return -1;
@@ -658,6 +678,8 @@ void fabric_bad_receive(uint32_t host, enum ibv_wc_status status)
 
 static const struct cn_verbs devices = {
 	.denied = denied,
+	.device_open = device_open,
+	.device_close = device_close,
 	.device_query = device_query,
 	.port_query = port_query,
 	.pkey_query = pkey_query,

@@ -83,6 +83,7 @@ struct fabric {
 	enum ibv_mtu mtu[FABRIC_HOSTS]; /**< 0: 1024 */
 	uint32_t n_open;                /**< objects that are open */
 	uint32_t n_requests;            /**< sends that were posted */
+	uint32_t n_foreign_events;      /**< of an application, waiting in librdmacm's contexts */
 	uint32_t n_armed;               /**< calls that arm a completion queue */
 	/** Sees each message that a host receives, and may change it; or NULL. */
 	void (*tap)(uint32_t host, bool datagram, uint8_t *data, uint32_t len);

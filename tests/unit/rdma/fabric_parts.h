@@ -119,7 +119,7 @@ struct fake_id {
 
 struct host {
 	struct ibv_device device;
-	struct ibv_context context;
+	struct ibv_context context; /**< librdmacm's, which the whole process shares */
 	struct fake_id *listener;
 	uint32_t n_async;
 	uint32_t n_unacked; /**< events that were taken and not acknowledged */

@@ -12,6 +12,7 @@
 
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "rings/base/packet.h"
+#include "rings/base/stats_page.h"
 #include "tests/unit/rdma/bed.h"
 
 #include <errno.h>
@@ -254,6 +255,68 @@ static void buffers__data_received__on_a_cache_line(void **state)
 		assert_int_equal((uintptr_t)bed[1].got[0]->data % CN_CACHE_LINE, 0);
 		bed_end();
 	}
+}
+
+static void open__driver_or_address_comes_late__a_later_attempt_works(void **state)
+{
+	static const struct {
+		enum fabric_call call;
+		int error;
+	} late[] = {{FABRIC_CHANNEL, ENODEV}, {FABRIC_CHANNEL, ENOENT}, {FABRIC_BIND, ENODEV},
+		{FABRIC_BIND, EADDRNOTAVAIL}};
+
+	(void)state;
+	for (size_t i = 0; i < CN_ARRAY_LEN(late); i++) {
+		fabric.fail[late[i].call] = 1;
+		fabric.error = late[i].error;
+		assert_int_equal(bed_open(1, 2), -EADDRNOTAVAIL);
+		assert_int_equal(fabric.n_open, 0);
+	}
+	bed_form(2, CN_RDMA_DATA_AUTO);
+}
+
+static void events__of_the_embedding_application__are_left_to_it(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	fabric.n_foreign_events = 1;
+	bed_turn(200);
+	assert_int_equal(fabric.n_foreign_events, 1);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 0);
+}
+
+/** Asserts how many nodes node 1 shows as fallbacks, and what it logs once that has lasted. */
+static void expect_fallbacks(uint64_t n, const char *logs)
+{
+	static struct cn_stats_page page;
+	char line[CN_RDMA_REPORT_LEN];
+
+	memset(&page, 0, sizeof page);
+	cn_stats_page_init(&page);
+	bed_turn(5);
+	bed_ops->page_names(bed[0].t, &page);
+	bed_ops->page_publish(bed[0].t, &page);
+	assert_int_equal(cn_stats_page_value(&page, "rdma.group_fallbacks", UINT64_MAX), n);
+	bed_turn(1000);
+	assert_false(bed_ops->next_log(bed[0].t, line, sizeof line));
+	bed_turn(2100);
+	assert_true(bed_ops->next_log(bed[0].t, line, sizeof line));
+	assert_non_null(strstr(line, logs));
+}
+
+static void multicast__falls_back__shown_and_logged(void **state)
+{
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_AUTO);
+	assert_int_equal(bed_ops->check(bed[2].t, false), CN_LINK_UP);
+	assert_int_equal(bed_ops->check(bed[2].t, false), CN_LINK_UP);
+	expect_fallbacks(1, "to 1 of the nodes by connection, because multicast does not reach");
+	assert_int_equal(bed_send(1, CN_TO_ALL, 200, 1), 1);
+	assert_int_equal(bed_send(3, CN_TO_ALL, 200, 1), 1);
+	expect_fallbacks(0, "no longer falls back");
+	fabric.fail[FABRIC_JOIN] = UINT32_MAX;
+	fabric_async(0, IBV_EVENT_SM_CHANGE);
+	expect_fallbacks(2, "cannot join the multicast group");
 }
 
 static void thread_domain__offered_or_refused__connections_work(void **state)
@@ -592,6 +655,9 @@ int main(void)
 		CASE(window__queues_are_short__follows_and_says_so),
 		CASE(completion_queue__cannot_grow__port_reopened_with_a_larger_one),
 		CASE(buffers__data_received__on_a_cache_line),
+		CASE(open__driver_or_address_comes_late__a_later_attempt_works),
+		CASE(events__of_the_embedding_application__are_left_to_it),
+		CASE(multicast__falls_back__shown_and_logged),
 		CASE(thread_domain__offered_or_refused__connections_work),
 		CASE(path_mtu__ports_differ__long_frames_pass_both_ways),
 		CASE(address_handle__peer_has_a_new_card__datagrams_reach_it),

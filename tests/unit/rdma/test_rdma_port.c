@@ -662,7 +662,7 @@ static void open__wrong_settings__named(void **state)
 	assert_non_null(strstr(bed_errbuf, "GID index 5"));
 	bed_conf.gid_index = 1;
 	bed_conf.pkey = 0x8001;
-	assert_int_equal(bed_open(1, 2), -ENOENT);
+	assert_int_equal(bed_open(1, 2), -EADDRNOTAVAIL);
 	assert_non_null(strstr(bed_errbuf, "0x8001"));
 	bed_conf.pkey = 0xffff;
 	bed_conf.data = CN_RDMA_DATA_MULTICAST;

@@ -188,7 +188,7 @@ static void metrics__summary__only_peers_with_a_fault(void **state)
 
 	(void)state;
 	cn_metrics_print(read_status(), CN_DETAIL_FOLDED, s.written_ns, out);
-	finish(out, 1, 500);
+	finish(out, 1, 600);
 	expect("\ncoronet_folded_peers 98\n");
 	expect("\ncoronet_paths{state=\"faulty\"} 21\n");
 	expect("\ncoronet_paths_rtt_max_seconds 0.0009\n");

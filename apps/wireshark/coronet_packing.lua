@@ -19,12 +19,14 @@ local f = reader.fields("coronet.packing", "Packed messages", {
     length = {"uint16", "Length"},
     fragment = {"bytes", "Fragment"},
     begins_in = {"framenum", "Reassembled message begins in"},
+    interleaved = {"framenum", "Passes the unfinished message of"},
     incomplete = {"none", "The beginning of this message is not in the capture"},
 })
 M.fields = f
 
 -- The record of a ring's frame, shared by all its copies: {ring, seq, sender, first_seen}. If the
 -- frame ends in an unfinished message, dissect() adds `tail`, and `tail_begins` if it begins there.
+-- If it has only whole messages, dissect() sets `is_whole`.
 function M.frame(packet, ring_id, seq, sender)
     local ring = packet:state("ring " .. ring_id)
     ring[seq] = ring[seq] or
@@ -40,12 +42,22 @@ local function previous_of_sender(frame)
     return previous
 end
 
+-- The sender's frame with the unfinished message before this frame, or nil. One interleaved frame
+-- of whole messages may stand between two fragments.
+local function previous_fragment(frame)
+    local previous = previous_of_sender(frame)
+    if previous and previous.is_whole and not frame.is_whole then
+        previous = previous_of_sender(previous)
+    end
+    return previous and previous.tail and previous
+end
+
 -- The message that ends with `last` in this frame, and its first frame; nil if a part is missing.
 local function reassemble(frame, last)
     local reversed = {last}
     repeat
-        frame = previous_of_sender(frame)
-        if not frame or not frame.tail then
+        frame = previous_fragment(frame)
+        if not frame then
             return nil
         end
         reversed[#reversed + 1] = frame.tail
@@ -82,6 +94,12 @@ function M.dissect(r, parent, packet, frame)
     local lengths = {}
     for i = 1, count do
         lengths[i] = r:add(tree, f.length)
+    end
+    frame.is_whole = not continues and not is_continued
+    local passed = frame.is_whole and previous_fragment(frame)
+    if passed then
+        reader.derived(tree, f.interleaved, passed.first_seen)
+        packet:summarise(nil, "interleaved")
     end
     for i, length in ipairs(lengths) do
         local part = r:sub(length)

@@ -160,6 +160,10 @@ def samples(order):
         (mcast(order, 3, cpg[50:], 0, 1), f"MCAST ring=7.2a seq=3; {cpg_info}"),
         (mcast(order, 9, cpg, kind=5) + struct.pack(order + "4I", 300, 1, 9, 0),
          f"MCAST ring=7.2a seq=9 parked; {cpg_info}; handover to=300"),
+        # An interleaved frame leaves the unfinished message alone.
+        (mcast(order, 20, cpg[:50], 1), "MCAST ring=7.2a seq=20; first fragment"),
+        (mcast(order, 21, cpg), f"MCAST ring=7.2a seq=21; interleaved; {cpg_info}"),
+        (mcast(order, 22, cpg[50:], 0, 1), f"MCAST ring=7.2a seq=22; {cpg_info}"),
         # Frame 5 is missing, so frame 6 must not be joined to frame 4.
         (mcast(order, 4, cpg[:50], 1), "MCAST ring=7.2a seq=4; first fragment"),
         (mcast(order, 6, cpg[50:], 0, 1), "MCAST ring=7.2a seq=6; last fragment"),

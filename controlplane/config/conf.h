@@ -44,6 +44,7 @@ struct cn_conf_totem {
 	uint32_t hold_ms;
 	uint32_t lease_ms; /**< 0: the token is never parked */
 	bool hot_ring;
+	bool congestion_control;
 	uint32_t join_ms;
 	uint32_t send_join_ms;
 	uint32_t consensus_ms;

@@ -66,6 +66,7 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(quorum, CN_STATUS_QUORUM_N - 1),
 		AT_MOST(safe_delivery, 1),
 		AT_MOST(hot_ring, 1),
+		AT_MOST(congestion_limit, CN_WINDOW_LIMIT_N - 1),
 		AT_MOST(window_bound, CN_STATUS_BOUND_N - 1),
 		AT_MOST(change.joined.n, CN_NODES_MAX),
 		AT_MOST(change.left.n, CN_NODES_MAX),

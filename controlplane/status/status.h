@@ -15,6 +15,7 @@
 #include "controlplane/status/status_links.h"
 #include "controlplane/status/status_matrix.h"
 #include "controlplane/status/status_replicas.h"
+#include "dataplane/totem/totem_stats.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
 
@@ -220,6 +221,9 @@ struct cn_status {
 	struct cn_status_ids crashed; /**< those of them whose daemon is known to have crashed */
 	uint32_t silent_votes;        /**< their part of `votes` */
 	uint32_t watches_all;         /**< all members send heartbeats, so `silent` is complete */
+
+	uint32_t congestion_window; /**< [frames] */
+	uint32_t congestion_limit;  /**< enum cn_window_limit */
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

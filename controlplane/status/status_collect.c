@@ -80,6 +80,10 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	/* Between two rings srp.aru_node still names a member of the old one. */
 	if (cn_stats_page_value(src->counters, "ring.window_size", 0) != 0) {
 		s->slow_node = (uint32_t)cn_stats_page_value(src->counters, "srp.aru_node", 0);
+		s->congestion_window =
+			(uint32_t)cn_stats_page_value(src->counters, "srp.congestion_window", 0);
+		s->congestion_limit =
+			(uint32_t)cn_stats_page_value(src->counters, "srp.congestion_limit", 0);
 	}
 	if (src->sync_waits_for.n != 0) {
 		s->sync_waits_for = src->sync_waits_for;

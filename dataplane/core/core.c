@@ -38,6 +38,10 @@
 #define BLOCKED_INTERVAL CN_MS(1)
 /** How often to offer frames again while the transport's queue is full. */
 #define FULL_INTERVAL CN_US(50)
+/** How often to review what the clients send. */
+#define SHARING_INTERVAL CN_MS(20)
+/** So many direct datagrams between two reviews of the traffic show that replicas are writing. */
+#define SHARING_DATAGRAMS 8u
 /** Longest sleep: the age of the counters shows whether the loop lives. */
 #define SLEEP_MAX CN_SEC(10)
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
@@ -112,6 +116,9 @@ static uint32_t receive(struct cn_core *c)
 {
 	uint32_t n = c->conf.transport_ops->rx(c->conf.transport, c->rx, RX_BURST);
 
+	if (CN_UNLIKELY(c->pacer.rate_mbit != 0)) {
+		cn_pacer_received(&c->pacer, c->rx, n, c->now);
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		struct cn_frame *f = c->rx[i];
 
@@ -369,6 +376,19 @@ static CN_NOINLINE void lend_slot(struct cn_core *c)
 	}
 }
 
+static CN_NOINLINE void review_sharing(struct cn_core *c)
+{
+	const uint64_t datagrams = c->stats.direct_rx + c->stats.direct_tx;
+
+	if (c->conf.delivery->traffic != NULL) {
+		cn_totem_traffic(
+			c->totem, c->conf.delivery->traffic(c->conf.delivery_env,
+					  datagrams - c->datagrams >= SHARING_DATAGRAMS, c->now));
+	}
+	c->datagrams = datagrams;
+	c->sharing_at = c->now + SHARING_INTERVAL;
+}
+
 /** Tells the ordering core of waiting messages: it sends them, or asks for the token. */
 static void kick(struct cn_core *c)
 {
@@ -526,6 +546,9 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	work += show_and_flush(c); /* a frame to ourselves can be received now */
 	/* A step whose frames were all withheld is not idle: its deliveries may free a sender. */
 	work += (uint32_t)(c->stats.tx_withheld - withheld);
+	if (now >= c->sharing_at) {
+		review_sharing(c);
+	}
 	if (now >= c->slot_at) {
 		lend_slot(c);
 	}

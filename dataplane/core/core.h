@@ -48,6 +48,8 @@ struct cn_delivery_ops {
 	void (*publish)(void *env);
 	/** cn_detector_merge_prospect() has changed; none is awaited at first. May be NULL. */
 	void (*awaits_merge)(void *env, bool awaits, bool is_late);
+	/** As cn_sharing_review(), for the messages since the last call. May be NULL. */
+	enum cn_traffic (*traffic)(void *env, bool has_datagrams, cn_ns now);
 };
 
 /** Gives the messages of clients and of the control plane. @role data */
@@ -66,6 +68,8 @@ struct cn_source_ops {
 	void (*sent)(void *env);
 	/** As sent(), and may put the next messages into space: they are sent too. Or NULL. */
 	void (*sent_batch)(void *env, struct cn_batch_space *space);
+	/** As in struct cn_totem_ops. Needed only with CN_FEATURE_INTERLEAVE. */
+	bool (*interleave)(void *env, struct cn_batch_space *space);
 	/** Marks the messages that wait, at least next()'s. Needed only with CN_FEATURE_PARK. */
 	void (*mark)(void *env);
 	/** As next(), but only a marked message; NULL also if next() has named another. */

@@ -6,6 +6,10 @@
 #include "dataplane/core/pacer.h"
 
 #include "rings/base/bits.h"
+#include "rings/base/packet.h"
+
+/** What received frames leave of a burst [bytes]. */
+#define BURST_LEFT 512u
 
 /** The time that so many bytes take at the pacer's rate, rounded up. */
 static cn_ns duration(const struct cn_pacer *p, uint32_t bytes)
@@ -35,6 +39,19 @@ void cn_pacer_sent(struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns
 	p->drained_at = CN_MAX(p->drained_at, now);
 	for (uint32_t i = 0; i < n; i++) {
 		p->drained_at = drained_after(p, p->drained_at, &tx[i]);
+	}
+}
+
+void cn_pacer_received(struct cn_pacer *p, struct cn_frame *const *rx, uint32_t n, cn_ns now)
+{
+	const cn_ns limit = now + duration(p, CN_PACER_BURST - BURST_LEFT);
+
+	for (uint32_t i = 0; i < n && p->drained_at < limit; i++) {
+		if (cn_packet_classify(rx[i]->data, rx[i]->len) == CN_CLASS_ORDERED) {
+			const cn_ns time = duration(p, cn_frame_len(rx[i]) + CN_PACER_OVERHEAD);
+
+			p->drained_at = cn_ns_min(CN_MAX(p->drained_at, now) + time, limit);
+		}
 	}
 }
 

@@ -37,6 +37,15 @@ uint32_t cn_pacer_admit(const struct cn_pacer *p, const struct cn_tx *tx, uint32
 void cn_pacer_sent(struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
 
 /**
+ * Accounts for received packets [n]. Ordered frames have passed the other members' ports too. If
+ * they did not count, each visit would begin with a burst, and short visits would exceed the rate.
+ * They never hold back a token or an acknowledgement. The pacer is on.
+ *
+ * @role data
+ */
+void cn_pacer_received(struct cn_pacer *p, struct cn_frame *const *rx, uint32_t n, cn_ns now);
+
+/**
  * Tells when to send frames that were held back: once half a burst fits, so that they go in
  * batches.
  *

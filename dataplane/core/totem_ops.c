@@ -128,6 +128,13 @@ static void op_done_batch(void *env, struct cn_batch_space *space)
 	probe_sent(c);
 }
 
+static bool op_interleave(void *env, struct cn_batch_space *space)
+{
+	struct cn_core *c = env;
+
+	return c->conf.source->interleave(c->conf.source_env, space);
+}
+
 static uint32_t op_backlog(void *env, enum cn_out_set set)
 {
 	struct cn_core *c = env;
@@ -213,6 +220,7 @@ const struct cn_totem_ops cn_core_totem_ops = {
 	.next = op_next,
 	.done = op_done,
 	.done_batch = op_done_batch,
+	.interleave = op_interleave,
 	.backlog = op_backlog,
 	.mark = op_mark,
 	.ready = op_ready,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 _Static_assert(CN_BATCH_BODY_MAX <= CN_CPG_PAYLOAD_MAX, "no request of a batch is too long");
+_Static_assert(sizeof((struct cn_cpg_client *)0)->head <= CN_BATCH_HEAD_MAX, "nor is any head");
 _Static_assert(offsetof(struct cn_event_native_message, seq) + sizeof(uint64_t) ==
 		       sizeof(struct cn_event_native_message),
 	"a form's step counts in the last word");

@@ -1,6 +1,7 @@
 # Synchronization after a membership change, and the headers of service messages.
 sync_lib = static_library('sync',
   'exec_wire.c',
+  'sharing.c',
   'sync.c',
   'sync_dispatch.c',
   'sync_order.c',

@@ -183,4 +183,7 @@ struct cn_sync_count cn_sync_count(const struct cn_sync *s, uint32_t service, ui
 const struct cn_sync_stats *cn_sync_stats(const struct cn_sync *s);
 void cn_sync_check(const struct cn_sync *s);
 
+/** @return as cn_sharing_review(), for the delivered messages. @role data */
+enum cn_traffic cn_sync_traffic(struct cn_sync *s, bool has_datagrams, cn_ns now);
+
 #endif

@@ -129,6 +129,10 @@ static void take_short(struct cn_sync *s, const struct cn_msg *m)
 	}
 	count(&s->counts[CN_EXEC_CPG][msg.part == 0 ? CN_SHORT_FN_MCAST : CN_SHORT_FN_PARTIAL], 1,
 		m->node == s->conf.me);
+	/* A short part is a report of the library, for which no application waits. */
+	if (msg.part == 0 || m->len > CN_SHARING_SHORT_MAX) {
+		cn_sharing_count(&s->sharing, msg.number, m->len);
+	}
 	if (CN_UNLIKELY(s->short_headers->message(s->cpg, &msg, m->node) != CN_OK)) {
 		s->stats.refused++;
 	}
@@ -180,8 +184,14 @@ bool cn_sync_batch(struct cn_sync *s, struct cn_batch *b)
 	}
 	order.now.seq += (uint64_t)CN_ORDER_STEP * (b->n - 1);
 	s->order = order;
+	cn_sharing_count(&s->sharing, header.number, b->bytes);
 	count(&s->counts[CN_EXEC_CPG][CN_SHORT_FN_MCAST], b->n, b->node == s->conf.me);
 	return true;
+}
+
+enum cn_traffic cn_sync_traffic(struct cn_sync *s, bool has_datagrams, cn_ns now)
+{
+	return cn_sharing_review(&s->sharing, has_datagrams, now);
 }
 
 bool cn_sync_ready(struct cn_sync *s)

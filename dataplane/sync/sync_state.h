@@ -9,6 +9,7 @@
 #include "dataplane/sync/batches.h"
 #include "dataplane/sync/direct.h"
 #include "dataplane/sync/progress.h"
+#include "dataplane/sync/sharing.h"
 #include "dataplane/sync/short_headers.h"
 #include "dataplane/sync/sync.h"
 #include "dataplane/sync/sync_order.h"
@@ -81,6 +82,7 @@ struct cn_sync {
 	uint32_t n_announced;
 
 	struct cn_sync_wait wait; /**< for the other plane */
+	struct cn_sharing sharing;
 	struct cn_sync_count counts[CN_SERVICES_MAX][CN_SYNC_FUNCTIONS];
 
 	struct cn_out out; /**< our own message that is being sent */

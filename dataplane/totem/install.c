@@ -94,6 +94,7 @@ static void enter_regular(struct cn_totem *t)
 	}
 	cn_pack_rx_keep(&t->rx, t->ring);
 	cn_pack_rx_outdate(&t->rx, CN_OUT_SYNC);
+	cn_pack_rx_interleave(&t->rx, false);
 	t->sync_active = true;
 	t->announced = false;
 	t->at = t->ring;
@@ -124,6 +125,11 @@ bool cn_install_work(struct cn_totem *t)
 	if (t->stage == CN_INSTALL_TRANS && cn_deliver_ready(t)) {
 		if (in->old != NULL) {
 			in->old->limits.features = 0;
+		}
+		/* Others may have ended the synchronisation, and sent interleaved frames that
+		 * follow here. Those must not discard the message that they pass. */
+		if (t->sync_active) {
+			cn_pack_rx_interleave(&t->rx, true);
 		}
 		t->stage = CN_INSTALL_REST;
 		t->ops->conf(t->env, &in->trans);

@@ -6,6 +6,7 @@
 #ifndef CN_INSTANCE_H
 #define CN_INSTANCE_H
 
+#include "dataplane/totem/congestion.h"
 #include "dataplane/totem/pack.h"
 #include "dataplane/totem/park_state.h"
 #include "dataplane/totem/ring.h"
@@ -47,27 +48,28 @@ struct cn_totem {
 	bool gap;                  /**< CN_INSTALL_REST: a frame was missing */
 	struct cn_ring_id prev_id; /**< ring before this one; rep 0: none */
 
-	uint32_t this_seqno;   /**< frames that we have sent for the first time */
-	uint32_t unsent;       /**< our newest frames, numbered but not sent yet; 0 between calls */
-	uint32_t due_seq;      /**< seq of the token two visits ago: everybody should have these */
-	uint32_t slow;         /**< part of the window that we pretend to send */
-	cn_ns stay_ns;         /**< see cn_totem_stay() */
-	cn_ns hold_limit;      /**< cn_totem_limit_hold() */
-	bool relays;           /**< cn_totem_relay() */
-	cn_ns aru_still_at;    /**< when the ring's aru_count reached conf.fail_recv */
-	uint32_t hole_seq;     /**< first frame that we miss */
-	uint32_t hole_count;   /**< visits in a row at which a request for it came back */
-	bool got_twice;        /**< a frame that we had has come again since the last visit */
-	cn_ns visit_at;        /**< last token visit; 0: none on this ring */
-	cn_ns lossy_until;     /**< tokens are repeated early until then */
-	cn_ns seen_at;         /**< last sign of life of the ring: a new frame, or the token */
-	uint32_t seen_from;    /**< whose it was */
-	cn_ns silence;         /**< longest gap between two of them since our last visit */
-	uint32_t silent_after; /**< whose was the one before that gap */
-	uint32_t aru_suspect;  /**< member that may be slow; see token_stats.c */
-	uint32_t aru_score;    /**< how sure that is */
-	uint32_t round_seq;    /**< the highest frame at the last round of a parked token */
-	cn_ns scored_at;       /**< when the score was last updated by a round or a request */
+	uint32_t this_seqno; /**< frames that we have sent for the first time */
+	uint32_t unsent;     /**< our newest frames, numbered but not sent yet; 0 between calls */
+	uint32_t due_seq;    /**< seq of the token two visits ago: everybody should have these */
+	uint32_t slow;       /**< part of the window that we pretend to send */
+	cn_ns stay_ns;       /**< see cn_totem_stay() */
+	cn_ns hold_limit;    /**< cn_totem_limit_hold() */
+	bool relays;         /**< cn_totem_relay() */
+	enum cn_traffic traffic; /**< cn_totem_traffic() */
+	cn_ns aru_still_at;      /**< when the ring's aru_count reached conf.fail_recv */
+	uint32_t hole_seq;       /**< first frame that we miss */
+	uint32_t hole_count;     /**< visits in a row at which a request for it came back */
+	bool got_twice;          /**< a frame that we had has come again since the last visit */
+	cn_ns visit_at;          /**< last token visit; 0: none on this ring */
+	cn_ns lossy_until;       /**< tokens are repeated early until then */
+	cn_ns seen_at;           /**< last sign of life of the ring: a new frame, or the token */
+	uint32_t seen_from;      /**< whose it was */
+	cn_ns silence;           /**< longest gap between two of them since our last visit */
+	uint32_t silent_after;   /**< whose was the one before that gap */
+	uint32_t aru_suspect;    /**< member that may be slow; see token_stats.c */
+	uint32_t aru_score;      /**< how sure that is */
+	uint32_t round_seq;      /**< the highest frame at the last round of a parked token */
+	cn_ns scored_at;         /**< when the score was last updated by a round or a request */
 	struct {
 		cn_ns repaired_at; /**< last decrement of the token's fcc; see fcc.c */
 		uint32_t excess;   /**< by how much fcc still exceeded the frames sent then */
@@ -81,6 +83,7 @@ struct cn_totem {
 	} rotation;
 	struct cn_park park;
 	struct cn_park_history park_history;
+	struct cn_congestion congestion;
 
 	uint8_t head[CN_WIRE_MCAST_LEN]; /**< header of our frames here, but for the numbers */
 	struct cn_pack_tx tx[CN_PACK_SETS];
@@ -131,6 +134,7 @@ static inline void cn_instance_begin(struct cn_totem *t, struct cn_ring *r)
 	t->park_history = (struct cn_park_history){0};
 	r->limits = (struct cn_limits){
 		.window_size = t->conf.window_size, .max_messages = t->conf.max_messages};
+	cn_congestion_start(t);
 }
 
 /** @return true if every member of the running ring polls. */

@@ -1,5 +1,7 @@
 # The ordering core. Pure: no clock, no socket, no allocator.
 totem_lib = static_library('totem',
+  'congestion.c',
+  'congestion_loss.c',
   'deliver.c',
   'fcc.c',
   'flow.c',

@@ -12,6 +12,9 @@
 
 #include <string.h>
 
+/** The table of an interleaved packet has an entry for so many bytes. */
+#define INTERLEAVED_BYTES 64u
+
 /** A packet in the making. */
 struct making {
 	uint8_t *dst;
@@ -138,6 +141,7 @@ void cn_pack_tx_init(struct cn_pack_tx *tx)
 {
 	tx->off = 0;
 	tx->guess = 1;
+	tx->passed = false;
 	tx->cont = 0;
 	tx->alone = false;
 }
@@ -176,6 +180,26 @@ bool cn_pack_fill_inner(struct cn_pack_tx *tx, const struct cn_out *m, uint8_t *
 	dst += cn_pack_wire_encode(dst, tx->cont, cont, &len, 1);
 	memcpy(dst, m->body + (off - m->head_len), len);
 	return true;
+}
+
+void cn_pack_fill_interleaved(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8_t *dst,
+	uint32_t cap, struct cn_pack_filled *ret)
+{
+	const uint32_t max = CN_MIN(cap / INTERLEAVED_BYTES + 1, CN_PACK_PIECES);
+	struct cn_batch_space space = {.data = dst + table_end(max),
+		.lens = tx->lens,
+		.cap = cap - table_end(max),
+		.max = max,
+		.marked = src->set == CN_OUT_MARKED};
+
+	cn_dassert(cap >= 16 && tx->off != 0);
+	*ret = (struct cn_pack_filled){.safe = src->ops->interleave(src->env, &space)};
+	if (space.n != 0) {
+		memmove(dst + table_end(space.n), space.data, space.bytes);
+		(void)cn_pack_wire_encode(dst, 0, 0, tx->lens, (uint16_t)space.n);
+		ret->len = table_end(space.n) + space.bytes;
+		ret->n_done = space.n;
+	}
 }
 
 void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8_t *dst,

@@ -41,12 +41,13 @@ struct cn_pack_tx {
 	uint32_t guess; /**< pieces in the previous packet: where the table will probably end */
 	uint8_t cont;   /**< number of the fragment that ended the previous packet; 0: none */
 	bool alone;     /**< nothing may follow the end of the half-sent message */
+	bool passed;    /**< the previous packet was interleaved */
 	uint16_t lens[CN_PACK_PIECES]; /**< the table of the packet that is being made */
 };
 
-/** Where a packet's messages come from: three operations of the core's table. */
+/** Where a packet's messages come from: the core's table. */
 struct cn_pack_source {
-	const struct cn_totem_ops *ops; /**< only next(), done() and done_batch() are called */
+	const struct cn_totem_ops *ops; /**< only those that give messages are called */
 	void *env;
 	enum cn_out_set set;
 };
@@ -101,6 +102,7 @@ struct cn_pack_rx {
 	uint32_t n_idle;  /**< of the touched ones behind them, those not needed lately */
 	uint8_t *slots[CN_PACK_SLOTS]; /**< [n_slots] */
 	struct cn_pack_in_place in_place;
+	bool interleaves; /**< cn_pack_rx_interleave() */
 	uint64_t
 		n_missed; /**< clients' messages of members that were dropped for their beginning */
 };
@@ -153,6 +155,16 @@ CN_MUST_CHECK bool cn_pack_fill_inner(
 	struct cn_pack_tx *tx, const struct cn_out *m, uint8_t *dst, uint32_t cap);
 
 /**
+ * Makes an *interleaved* packet: whole messages that pass the half-sent one. It looks like any
+ * other, so that older releases accept it inside a frame of a recovery. Arguments as for
+ * cn_pack_fill().
+ *
+ * @role owner of tx
+ */
+void cn_pack_fill_interleaved(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8_t *dst,
+	uint32_t cap, struct cn_pack_filled *ret);
+
+/**
  * Starts the half-sent message, if any, from its beginning: receivers have dropped their part of
  * it.
  *
@@ -170,6 +182,17 @@ void cn_pack_tx_alone(struct cn_pack_tx *tx);
 
 /** Makes an empty assembly without buffers. @return nothing. @role owner of rx */
 void cn_pack_rx_init(struct cn_pack_rx *rx);
+
+/**
+ * Says what a packet of whole messages means for its sender's unfinished message: that it passes
+ * that message, or, as at first, that the message's end was lost.
+ *
+ * @role owner of rx
+ */
+static inline void cn_pack_rx_interleave(struct cn_pack_rx *rx, bool passes)
+{
+	rx->interleaves = passes;
+}
 
 /**
  * Adds buffers; a member needs one for each set.

@@ -15,6 +15,10 @@
 #define TURNS_TO_PREDICT 2u
 /** The same for a hot ring, where two that send at random must not be taken for a dialogue. */
 #define HOT_TURNS_TO_PREDICT 8u
+/** Most bursts that count as one answer. */
+#define ANSWER_BURSTS_MAX 2u
+/** Most frames that a borrower sends unless it floods. */
+#define LOAN_FRAMES_MAX 3u
 /** Retransmissions of a HANDOVER after which its direct path is taken to be broken. */
 #define RETRIES_TO_RELAY 2u
 /**
@@ -110,6 +114,7 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 	cn_park_become(t, CN_PARK_HERE, CN_PARK_ELSEWHERE);
 	p->open.at = 0;
 	p->open_retry.at = 0;
+	p->other_bursts = 0;
 	cn_park_wanted(t, &t->park_peers[idx], false);
 	cn_park_packet_init(t, t->ring->members[idx], CN_PARK_HANDOVER, now, &p->handover);
 	p->handover.token_seq++;
@@ -152,6 +157,30 @@ void cn_park_pass(struct cn_totem *t, bool sent, cn_ns now)
 	} else if (sent && p->turns == turns_to_predict(t)) {
 		hand_over(t, cn_ring_index(r, p->handover.target), now);
 	}
+}
+
+void cn_park_lend(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	cn_assert(p->loan == CN_LOAN_POSSIBLE && p->n_wants == 1);
+	cn_park_retry_arm(t, &p->want_retry, now); /* the HANDOVER is also our request */
+	cn_park_pass(t, false, now);
+	p->loan = CN_LOAN_OUT;
+	p->turns = 0;
+	t->stats.token_loans++;
+}
+
+/** The token has come. After a loan, the flood's earlier frames still count against its window. */
+static void end_loan(struct cn_park *p)
+{
+	const bool was_short = p->seq - p->handover.seq <= LOAN_FRAMES_MAX;
+
+	if (p->loan != CN_LOAN_OUT) {
+		p->came_seq = p->seq;
+		p->timed_at = 0;
+	}
+	p->loan = p->loan == CN_LOAN_OUT && !was_short ? CN_LOAN_REFUSED : CN_LOAN_NONE;
 }
 
 void cn_park_move_on(struct cn_totem *t, cn_ns now)
@@ -199,6 +228,16 @@ void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
 	t->stats.park_retx++;
 }
 
+/**
+ * Does the token come back from a turn of a dialogue? Not if the other member had nothing to send.
+ * Nor if it sent again and again: then this node is a rare sender, which an offer serves better.
+ */
+static bool was_answered(const struct cn_totem *t, const struct cn_park_packet *m)
+{
+	return m->seq != t->park.handover.seq &&
+	       (t->park.other_bursts <= ANSWER_BURSTS_MAX || !cn_instance_is_hot(t));
+}
+
 void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
@@ -214,12 +253,13 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 		cn_park_ack_owe(t, m->nodeid, now); /* asks for that frame */
 		return;
 	}
-	if (m->seq == p->handover.seq) {
-		p->turns = 0; /* the member that we gave the token to had nothing to send */
+	if (!was_answered(t, m)) {
+		p->turns = 0;
 	}
 	r->token_seq = m->token_seq;
 	cn_park_become(t, CN_PARK_ELSEWHERE, CN_PARK_HERE);
 	p->seq = m->seq;
+	end_loan(p);
 	p->lease_from = CN_MAX(p->lease_from, cn_park_stamp_time(m->echo, now));
 	p->bursts = 0;
 	p->busy_at = now;

@@ -61,8 +61,8 @@ static bool covers(const struct cn_totem *t, cn_ns from, cn_ns seen_at)
 	return from != 0 && seen_at != 0 && from + t->lease_ns > seen_at;
 }
 
-/** Frames that may be numbered now: the window bounds how far the slowest member may lag. */
-static uint32_t room(const struct cn_totem *t)
+/** Frames that flow control allows: its window bounds how far the slowest member may lag. */
+static uint32_t flow_room(const struct cn_totem *t)
 {
 	const struct cn_ring *r = t->ring;
 	uint32_t outstanding = t->park.seq - r->stable;
@@ -72,17 +72,47 @@ static uint32_t room(const struct cn_totem *t)
 		CN_MIN(window - CN_MIN(outstanding, window), r->limits.max_messages));
 }
 
+/** Frames that may be numbered now. */
+static uint32_t room(const struct cn_totem *t)
+{
+	const uint32_t window = t->congestion.window;
+
+	return CN_MIN(flow_room(t), window - CN_MIN(cn_park_in_flight(t), window));
+}
+
 /**
  * Frames to number at once. Those of a short burst are still in the CPU's cache when they are sent
- * and delivered. Before the token leaves, the holder sends all that it may.
+ * and delivered. Before the token leaves, the holder sends all that it may, unless it
+ * gives way to short messages.
  */
 static uint32_t burst_of(const struct cn_totem *t)
 {
-	return t->conf.burst != 0 && t->park.n_wants == 0 ? CN_MIN(room(t), t->conf.burst)
-							  : room(t);
+	uint32_t most = t->congestion.burst;
+
+	if (t->park.n_wants == 0) {
+		most = t->conf.burst != 0 ? CN_MIN(most, t->conf.burst) : most;
+	} else if (!t->congestion.gives_way) {
+		most = UINT32_MAX;
+	}
+	return CN_MIN(room(t), most);
 }
 
-/** Is it time for a round? Early enough that neither the lease nor the window runs out. */
+/**
+ * Does the congestion window need a round? A holder without a backlog asks late, which also makes
+ * the window grow until the lease's rounds suffice.
+ */
+static bool is_window_due(const struct cn_totem *t, uint32_t unasked)
+{
+	const uint32_t quarter = t->congestion.window / 4;
+
+	return unasked >= quarter && CN_MIN(unasked, t->park.seq - t->park.came_seq) >=
+					     (t->ring->cbl != 0 ? quarter : 3 * quarter);
+}
+
+/**
+ * Is it time for a round? Early enough that neither the lease nor a window runs out. A hot ring's
+ * holder asks even if the lease is fresh, because members make offers only soon after it has asked.
+ */
 static bool is_round_due(const struct cn_totem *t, cn_ns now)
 {
 	const struct cn_ring *r = t->ring;
@@ -90,8 +120,9 @@ static bool is_round_due(const struct cn_totem *t, cn_ns now)
 	uint32_t unasked = CN_MIN(p->seq - p->last.seq, p->seq - r->stable);
 
 	return now - CN_MAX(p->last.at, p->lease_from) >= t->lease_ns / 2 ||
-	       now - p->asked_at >= t->keepalive_ns ||
-	       unasked >= CN_MIN(r->limits.window_size, r->win.max_held) / 4;
+	       now - p->asked_at >= (cn_instance_is_hot(t) ? t->lease_ns / 4 : t->keepalive_ns) ||
+	       unasked >= CN_MIN(r->limits.window_size, r->win.max_held) / 4 ||
+	       is_window_due(t, unasked);
 }
 
 static CN_ALWAYS_INLINE void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
@@ -163,6 +194,12 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 	n = cn_send_parked(t, &p->seq, burst_of(t), leased ? CN_OUT_NORMAL : CN_OUT_MARKED);
 	if (n != 0) {
 		stamp_frames(t, n, now);
+	}
+	/* If round trips outlast the lease, only marked messages are sent, and a new short one
+	 * would wait for a flood's whole queue. So a full window, which has to wait anyway, marks
+	 * again. */
+	if (!leased && t->traffic == CN_TRAFFIC_MIXED && n != 0 && room(t) == 0) {
+		p->marked_at = 0;
 	}
 	return n;
 }
@@ -240,6 +277,9 @@ static cn_ns keep(struct cn_totem *t, bool sent, bool waiting, cn_ns now)
 	if (cn_park_retry_due(&p->open_retry, now)) {
 		cn_park_round_retry(t, now);
 	}
+	if (sent && p->loan == CN_LOAN_NONE) {
+		p->loan = CN_LOAN_POSSIBLE;
+	}
 	if (!allowed) {
 		return run_rounds(t, waiting, now);
 	}
@@ -263,6 +303,27 @@ static bool is_idle(const struct cn_totem *t, cn_ns now)
 	       t->ring->stable == p->seq && t->ring->n_members > 1 && !keeps_lease(t);
 }
 
+/**
+ * Between two bursts, a flood gives way to short messages. It lends the token to a member that
+ * asks, which takes three hops in a ring of any size. And it sends nothing in the step in which it
+ * last sent or got the token, because the clients' messages come and go only between two steps.
+ *
+ * @return true if the flood pauses
+ */
+static CN_NOINLINE bool give_way(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	if (t->ring->cbl <= t->congestion.burst) {
+		return false;
+	}
+	if (p->loan == CN_LOAN_POSSIBLE && p->n_wants == 1 && !is_round_overdue(t, now)) {
+		cn_park_lend(t, now);
+		return true;
+	}
+	return p->busy_at == now;
+}
+
 cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
@@ -281,6 +342,9 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 	if (cn_park_objects(t, now)) {
 		cn_park_rotate(t, now);
 		return CN_NEVER;
+	}
+	if (t->congestion.gives_way && give_way(t, now)) {
+		return now + 1;
 	}
 	if (t->ring->cbl != 0) {
 		sent = number_frames(t, now) != 0;

@@ -146,6 +146,7 @@ void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 		if (f != NULL) {
 			t->ops->tx(t->env, f, CN_TO_ALL);
 			t->stats.mcast_retx++;
+			t->congestion.loss.retransmits++;
 		}
 	}
 }

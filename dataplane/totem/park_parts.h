@@ -26,6 +26,12 @@ static inline void cn_park_become(
 	t->park.state = to;
 }
 
+/** @return the frames that this holder has numbered, and that are not stable yet. */
+static inline uint32_t cn_park_in_flight(const struct cn_totem *t)
+{
+	return CN_MIN(t->park.seq - t->ring->stable, t->park.seq - t->park.came_seq);
+}
+
 /* park.c */
 
 /** @return true if this node wants the token to rotate. @role owner of t */
@@ -108,6 +114,9 @@ static inline void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer,
  * @role owner of t
  */
 void cn_park_pass(struct cn_totem *t, bool sent, cn_ns now);
+
+/** Lends the token to the one member that wants it. @role owner of t */
+void cn_park_lend(struct cn_totem *t, cn_ns now);
 
 /** Hands the token of an idle ring to the next member. @role owner of t */
 void cn_park_move_on(struct cn_totem *t, cn_ns now);

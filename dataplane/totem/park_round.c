@@ -104,6 +104,14 @@ static bool tally(struct cn_totem *t, cn_ns now)
 		cn_park_alive(
 			t, p->state == CN_PARK_HERE ? r->me : (uint32_t)t->stats.token_holder, now);
 	}
+	if (p->timed_at != 0 && acked_at >= p->timed_at) {
+		/* A retransmitted ASK may have found the queue empty, so its own time is too short.
+		 */
+		const cn_ns began = p->open_retry.count != 0 ? p->timed_at : acked_at;
+
+		cn_congestion_round(t, p->timed_flight, now - began);
+		p->timed_at = 0;
+	}
 	p->acked_at = acked_at;
 	p->lease_from = CN_MAX(p->lease_from, acked_at);
 	/* Only a holder's round shows that the token exists. */
@@ -118,6 +126,22 @@ static bool tally(struct cn_totem *t, cn_ns now)
 	return true;
 }
 
+/**
+ * Of rounds that overlap, congestion control times the one behind the most frames. A round behind
+ * the frames of an earlier holder is not timed: their queue would pass for the empty path.
+ */
+static void time_round(struct cn_totem *t)
+{
+	struct cn_park *p = &t->park;
+	const uint32_t flight = cn_park_in_flight(t);
+
+	if ((p->timed_at == 0 || flight > p->timed_flight) &&
+		(flight > 1 || p->seq - t->ring->stable <= 1)) {
+		p->timed_at = p->last.at;
+		p->timed_flight = flight;
+	}
+}
+
 void cn_park_round_begin(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
@@ -128,6 +152,7 @@ void cn_park_round_begin(struct cn_totem *t, cn_ns now)
 		p->held_ask_at = p->last.at;
 		p->asked_at = now;
 		p->asked_here = true;
+		time_round(t);
 	}
 	if (p->open.at == 0) {
 		p->open = p->last;

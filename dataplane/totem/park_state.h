@@ -41,14 +41,23 @@ enum cn_park_state {
 	CN_PARK_HERE       /**< parked here: only this node may number frames */
 };
 
+/** A flood *lends* the token to a member with a short message, and asks for it back at once. */
+enum cn_park_loan {
+	CN_LOAN_NONE,
+	CN_LOAN_POSSIBLE, /**< the flood has sent a burst since the token came */
+	CN_LOAN_OUT,
+	CN_LOAN_REFUSED /**< the borrower floods too, and a rotation serves both better */
+};
+
 /** All zero while the token rotates. */
 struct cn_park {
 	enum cn_park_state state;
-	bool rotate;     /**< a member has asked for rotation */
-	uint32_t seq;    /**< highest frame number known; at the holder, the token's */
-	cn_ns due_at;    /**< when cn_park_run() has something to do */
-	cn_ns asked_at;  /**< last time that a holder, this node or another, asked all members */
-	bool asked_here; /**< that was this node, and it has kept the token since */
+	bool rotate;       /**< a member has asked for rotation */
+	uint32_t seq;      /**< highest frame number known; at the holder, the token's */
+	uint32_t came_seq; /**< the holder's `seq` when the token came, other than from a loan */
+	cn_ns due_at;      /**< when cn_park_run() has something to do */
+	cn_ns asked_at;    /**< last time that a holder, this node or another, asked all members */
+	bool asked_here;   /**< that was this node, and it has kept the token since */
 
 	/* Our rounds; park_round.c. */
 	struct cn_park_round open; /**< the oldest that is not complete */
@@ -60,6 +69,8 @@ struct cn_park {
 	cn_ns marked_at;  /**< the marked messages were first seen no later than this */
 	cn_ns busy_at;    /**< when we last numbered a frame, or got the token */
 	cn_ns rtt_ns;     /**< to the member that completed the last round */
+	cn_ns timed_at;   /**< when the round began that congestion control times */
+	uint32_t timed_flight; /**< our frames that were in flight then */
 
 	/* SAFE frames; park_round.c. */
 	bool safe_waits;      /**< one is not stable yet */
@@ -83,8 +94,10 @@ struct cn_park {
 	struct cn_park_retry want_retry;     /**< runs while we want the token */
 	struct cn_park_retry handover_retry; /**< runs until `handover` is known to have arrived */
 	struct cn_park_packet handover;      /**< the last that we sent */
-	uint32_t former_holder;              /**< whom our frames invite to offer; node id */
-	uint32_t bursts;                     /**< times that we have sent since the token came */
+	enum cn_park_loan loan;
+	uint32_t former_holder; /**< whom our frames invite to offer; node id */
+	uint32_t bursts;        /**< times that we have sent since the token came */
+	uint32_t other_bursts;  /**< times that others have sent since it left */
 	uint32_t turns; /**< times in a row that we sent once and handover.target followed */
 };
 

@@ -60,6 +60,17 @@ struct cn_limits {
 #define CN_FEATURE_DIRECT 0x1000u
 /** All members poll and take offers: the ring is *hot*. */
 #define CN_FEATURE_HOT 0x2000u
+/** All members keep a congestion window. One that did not would crowd out the others. */
+#define CN_FEATURE_CONGESTION 0x4000u
+/** All members take a frame of whole messages between two fragments of the same sender. */
+#define CN_FEATURE_INTERLEAVE 0x8000u
+
+/** What the clients of a ring have been sending (dataplane/sync/sharing.h). */
+enum cn_traffic {
+	CN_TRAFFIC_LIGHT, /**< no client sends in bulk */
+	CN_TRAFFIC_BULK,  /**< all that send do */
+	CN_TRAFFIC_MIXED  /**< one does, and another sends short messages: the ring is *shared* */
+};
 
 /** Longest message that is offered, its headers included [bytes]. */
 #define CN_OFFER_MAX 1280u

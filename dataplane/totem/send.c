@@ -31,52 +31,98 @@ uint32_t cn_send_backlog(struct cn_totem *t)
 	return bytes <= payload ? bytes != 0 : (bytes - 1) / payload + 1;
 }
 
-/**
- * @param m           the set's next message
- * @param ret_drained set to true if no message is left after this frame
- */
-static CN_ALWAYS_INLINE struct cn_frame *make_frame(
-	struct cn_totem *t, enum cn_out_set set, const struct cn_out *m, bool *ret_drained)
+static CN_ALWAYS_INLINE struct cn_frame *alloc_frame(struct cn_totem *t)
 {
-	struct cn_pack_tx *tx = &t->tx[set_now(t)];
-	uint32_t cap = t->conf.mcast_max - CN_WIRE_MCAST_LEN;
-	struct cn_pack_filled filled;
-	struct cn_frame *f;
-	uint32_t guarantee;
+	struct cn_frame *f = t->ops->alloc(t->env, t->conf.mcast_max, false);
 
-	f = t->ops->alloc(t->env, t->conf.mcast_max, false);
 	if (f == NULL) {
 		t->stats.tx_nobuf++;
 		return NULL;
 	}
 	cn_assert(f->next == NULL && f->len >= t->conf.mcast_max);
-	if (tx->off != 0 && cn_pack_fill_inner(tx, m, f->data + CN_WIRE_MCAST_LEN, cap)) {
-		filled = (struct cn_pack_filled){.len = cap, .safe = m->safe};
-	} else {
-		cn_pack_fill(tx, &(struct cn_pack_source){.ops = t->ops, .env = t->env, .set = set},
-			f->data + CN_WIRE_MCAST_LEN, cap, &filled);
-	}
-	if (filled.len == 0) {
+	return f;
+}
+
+/** Puts the header before a packet. @return the frame; NULL: it was empty, and is freed */
+static CN_ALWAYS_INLINE struct cn_frame *finish_frame(
+	struct cn_totem *t, struct cn_frame *f, const struct cn_pack_filled *filled)
+{
+	const uint32_t guarantee = filled->safe;
+
+	if (filled->len == 0) {
 		t->ops->put(t->env, f);
 		return NULL;
 	}
-	guarantee = filled.safe;
 	memcpy(f->data, t->head, sizeof t->head);
 	memcpy(f->data + FIELD(guarantee), &guarantee, sizeof guarantee);
-	f->len = CN_WIRE_MCAST_LEN + filled.len;
+	f->len = CN_WIRE_MCAST_LEN + filled->len;
 	f->total = f->len;
-	t->stats.msg_tx += filled.n_done;
-	*ret_drained = filled.drained;
+	t->stats.msg_tx += filled->n_done;
+	return f;
+}
+
+/** What a burst has found out about the waiting messages. No new ones come while it lasts. */
+struct burst {
+	bool drained;     /**< none is left */
+	bool none_passes; /**< none may pass a half-sent one */
+};
+
+/**
+ * A frame of short messages that pass the half-sent one, or NULL. At most every other frame is one,
+ * so that short messages never starve a long one.
+ */
+static CN_NOINLINE struct cn_frame *interleaved_frame(
+	struct cn_totem *t, enum cn_out_set set, struct burst *b)
+{
+	struct cn_pack_tx *tx = &t->tx[CN_OUT_NORMAL];
+	struct cn_pack_filled filled;
+	struct cn_frame *f;
+
+	if (tx->passed) {
+		tx->passed = false;
+		return NULL;
+	}
+	f = (t->ring->limits.features & CN_FEATURE_INTERLEAVE) != 0 ? alloc_frame(t) : NULL;
+	if (f != NULL) {
+		cn_pack_fill_interleaved(tx,
+			&(struct cn_pack_source){.ops = t->ops, .env = t->env, .set = set},
+			f->data + CN_WIRE_MCAST_LEN, t->conf.mcast_max - CN_WIRE_MCAST_LEN,
+			&filled);
+		f = finish_frame(t, f, &filled);
+	}
+	tx->passed = f != NULL;
+	b->none_passes = f == NULL;
+	t->stats.mcast_interleaved += f != NULL;
 	return f;
 }
 
 /** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
 static CN_ALWAYS_INLINE struct cn_frame *next_frame(
-	struct cn_totem *t, enum cn_out_set set, bool *ret_drained)
+	struct cn_totem *t, enum cn_out_set set, struct burst *b)
 {
 	const struct cn_out *m = t->ops->next(t->env, set);
+	struct cn_pack_tx *tx = &t->tx[set_now(t)];
+	uint32_t cap = t->conf.mcast_max - CN_WIRE_MCAST_LEN;
+	struct cn_pack_filled filled;
+	struct cn_frame *f;
 
-	return m != NULL ? make_frame(t, set, m, ret_drained) : NULL;
+	if (m == NULL) {
+		return NULL;
+	}
+	if (!b->none_passes && tx->off != 0 && (f = interleaved_frame(t, set, b)) != NULL) {
+		return f;
+	}
+	f = alloc_frame(t);
+	if (f == NULL) {
+		return NULL;
+	}
+	if (tx->off != 0 && cn_pack_fill_inner(tx, m, f->data + CN_WIRE_MCAST_LEN, cap)) {
+		return finish_frame(t, f, &(struct cn_pack_filled){.len = cap, .safe = m->safe});
+	}
+	cn_pack_fill(tx, &(struct cn_pack_source){.ops = t->ops, .env = t->env, .set = set},
+		f->data + CN_WIRE_MCAST_LEN, cap, &filled);
+	b->drained = filled.drained;
+	return finish_frame(t, f, &filled);
 }
 
 /** Writes what only the token gives: a frame's number, and how many we have sent before it. */
@@ -155,14 +201,14 @@ static inline void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
 uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
 {
 	uint32_t sent = 0;
-	bool drained = false;
+	struct burst b = {0};
 
 	if (!may_send(t, tok->seq)) {
 		return 0;
 	}
-	while (sent < room && !drained) {
+	while (sent < room && !b.drained) {
 		struct cn_frame *f = t->conf.recovery ? t->ops->recovery_next(t->env)
-						      : next_frame(t, set_now(t), &drained);
+						      : next_frame(t, set_now(t), &b);
 
 		if (f == NULL) {
 			break;
@@ -183,9 +229,8 @@ bool cn_send_offered(
 	if (at + len + CN_PACKET_TRAILER_LEN > t->conf.mcast_max) {
 		return false;
 	}
-	f = t->ops->alloc(t->env, t->conf.mcast_max, false);
+	f = alloc_frame(t);
 	if (f == NULL) {
-		t->stats.tx_nobuf++;
 		return false;
 	}
 	memcpy(f->data, t->head, sizeof t->head);
@@ -201,12 +246,12 @@ bool cn_send_offered(
 uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set)
 {
 	struct cn_frame *f;
-	bool drained = false;
+	struct burst b = {0};
 
-	while (t->unsent < room && !drained && (f = next_frame(t, set, &drained)) != NULL) {
+	while (t->unsent < room && !b.drained && (f = next_frame(t, set, &b)) != NULL) {
 		append(t, f, seq);
 	}
-	if (drained && set == CN_OUT_NORMAL) {
+	if (b.drained && set == CN_OUT_NORMAL) {
 		t->ring->cbl = 0;
 	}
 	return t->unsent;

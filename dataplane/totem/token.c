@@ -24,6 +24,7 @@
 
 /** What one visit did. */
 struct visit {
+	cn_ns rotation;   /**< how long the token was away; 0: not timed */
 	uint32_t retrans; /**< frames sent again */
 	uint32_t mcasts;  /**< frames sent for the first time */
 	bool unchanged;   /**< the ring rests: the token may be held */
@@ -126,10 +127,11 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 		return;
 	}
 
-	/* 2. Within what flow control allows, retransmit for others; request what we lack. */
+	/* 2. Within the windows, retransmit for others; request what we lack. */
 	cn_fcc_repair(t, tok, now);
 	r->cbl = cn_send_backlog(t);
 	allowed = cn_flow_allowed(&r->limits, tok->fcc, tok->backlog, r->cbl, r->pbl);
+	allowed = cn_congestion_visit(t, tok, v->rotation, allowed);
 	v->retrans = cn_retransmit_answer(t, tok, CN_MAX(allowed, CN_FCC_RETRANSMIT_MIN));
 	if (r->aru != tok->seq) {
 		cn_retransmit_request(t, tok);
@@ -138,6 +140,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	/* 3. Number and send new frames with the rest of that allowance. */
 	counted = CN_MIN(v->retrans, allowed);
 	v->mcasts = cn_send_new(t, tok, cn_flow_room(r, tok->seq, allowed - counted));
+	cn_congestion_sent(&t->congestion, v->mcasts, v->retrans);
 
 	/* 4. Update fcc, backlog and aru. If we have held the aru down for too long, leave. */
 	update_counts(t, tok, counted + v->mcasts);
@@ -210,6 +213,7 @@ enum cn_verdict cn_token_receive(struct cn_totem *t, const struct cn_frame *f, c
 		return CN_DROP_FIELD;
 	}
 	cn_park_token_arrived(t, &tok);
+	v.rotation = t->rotation.began_at != 0 ? now - t->rotation.began_at : 0;
 	cn_token_returned(t, now);
 	cn_token_stats_visit(t, &tok, now);
 	if (!is_sane(r, &tok)) {

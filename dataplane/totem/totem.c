@@ -233,6 +233,7 @@ static enum cn_verdict on_mcast(
 		t->stats.window_full += v == CN_DROP_FULL;
 		v = v == CN_DROP_BOUNDS && cn_seq_lte(h.seq, r->win.low) ? CN_DROP_DUP : v;
 		t->got_twice |= v == CN_DROP_DUP;
+		t->congestion.duplicates += v == CN_DROP_DUP;
 		return v;
 	}
 	if (cn_seq_lt(r->high_seq, h.seq)) {
@@ -515,6 +516,8 @@ bool cn_totem_sync_done(struct cn_totem *t, const struct cn_limits *limits)
 		cn_pack_tx_alone(&t->tx[CN_OUT_NORMAL]);
 	}
 	t->short_ring = (l->features & CN_FEATURE_SHORT_HEADERS) != 0;
+	cn_pack_rx_interleave(&t->rx, (l->features & CN_FEATURE_INTERLEAVE) != 0);
+	cn_congestion_start(t);
 	return t->at == t->ring;
 }
 

@@ -84,6 +84,11 @@ struct cn_totem_ops {
 	void (*done)(void *env, enum cn_out_set set);
 	/** done(), except in CN_OUT_SYNC; may also put the next messages into space. Or NULL. */
 	void (*done_batch)(void *env, struct cn_batch_space *space);
+	/**
+	 * While next()'s message is half sent: puts short messages that may pass it into space, and
+	 * they are sent. Only called with CN_FEATURE_INTERLEAVE. @return true if they are SAFE
+	 */
+	bool (*interleave)(void *env, struct cn_batch_space *space);
 	/** Bytes that wait in this set, roughly, but 0 only if no message does. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);
 	/** Marks the waiting messages, at least the first. Only called with CN_FEATURE_PARK. */
@@ -227,6 +232,9 @@ void cn_totem_limit_hold(struct cn_totem *t, cn_ns time);
 /** Whether an unanswered hand-over also goes around the ring, which releases up to 0.4.0 do not
  * know. It is false at first. @role owner of t */
 void cn_totem_relay(struct cn_totem *t, bool relays);
+
+/** Tells congestion control what the clients send; light traffic at first. @role owner of t */
+void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic);
 
 /** @return the retransmit timeout of a hot ring; 0: no such ring runs. @role owner of t */
 cn_ns cn_totem_hot_timeout(const struct cn_totem *t);

@@ -52,7 +52,23 @@
 	X(aru_held, "visits at which the token said that a member misses frames it should have") \
 	X(aru_node, "node that does so at more than every fourth visit; 0: none")                \
 	X(rotations, "token visits")                                                             \
-	X(rotation_ns, "time of the last full rotation, or between two rounds [ns]")
+	X(rotation_ns, "time of the last full rotation, or between two rounds [ns]")             \
+	X(token_loans, "hand-overs by which a flood let another member's message pass")          \
+	X(mcast_interleaved, "frames of short messages that passed a half-sent message")         \
+	X(congestion_window, "frames that may be in flight; 0: no congestion control")           \
+	X(congestion_limit, "its limit: 1 flow control, 2 demand, 3 delay, 4 loss, 5 sharing")   \
+	X(congestion_events, "times that loss halved the congestion window")
+
+/** What limits the congestion window: the values of `congestion_limit`. */
+enum cn_window_limit {
+	CN_WINDOW_UNCONTROLLED,
+	CN_WINDOW_FLOW_CONTROL, /**< it has reached the ring's window_size */
+	CN_WINDOW_DEMAND,       /**< nobody has needed more */
+	CN_WINDOW_DELAY,
+	CN_WINDOW_LOSS,
+	CN_WINDOW_SHARING, /**< a hot ring keeps bursts short for other clients */
+	CN_WINDOW_LIMIT_N
+};
 
 struct cn_totem_stats {
 #define CN_TOTEM_STAT(name, help) uint64_t name; /**< help */

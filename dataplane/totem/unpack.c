@@ -148,6 +148,7 @@ void cn_pack_rx_init(struct cn_pack_rx *rx)
 	rx->n_clean = 0;
 	rx->n_idle = 0;
 	rx->n_missed = 0;
+	rx->interleaves = false;
 	rx->in_place.sender = NULL;
 }
 
@@ -289,6 +290,12 @@ static bool continues(
 				   s->len + cn_frame_len(in->frame) < CN_SLOT_BYTES;
 }
 
+/** Does the packet leave its sender's unfinished message alone? */
+static bool passes(const struct cn_pack_rx *rx, const struct cn_pack_packet *p)
+{
+	return p->continuation == 0 && p->fragmented == 0 && rx->interleaves;
+}
+
 static CN_NOINLINE enum cn_verdict assemble(
 	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg)
 {
@@ -302,7 +309,7 @@ static CN_NOINLINE enum cn_verdict assemble(
 	if (cn_pack_wire_decode(in->frame, CN_WIRE_MCAST_LEN, in->foreign, &p) != CN_OK) {
 		return CN_DROP_PACK;
 	}
-	s = find(rx, in->set, in->node);
+	s = passes(rx, &p) ? NULL : find(rx, in->set, in->node);
 	if (CN_UNLIKELY(!continues(s, in, &p))) {
 		close_sender(rx, in->set, in->node);
 		s = NULL;

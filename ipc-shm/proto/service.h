@@ -86,7 +86,13 @@ struct cn_backpressure_ops {
 /** Longest body of a request in a batch [bytes]. */
 #define CN_BATCH_BODY_MAX 65535u
 
-/** For a service that need not see each of a client's messages. */
+/** Most bytes by which a message of such a service is longer than its request. */
+#define CN_BATCH_HEAD_MAX 256u
+
+/**
+ * For a service that need not see each of a client's messages. Its outgoing() may be called for one
+ * client while another's message is half sent, and a request's type and flags decide its guarantee.
+ */
 struct cn_batch_ops {
 	/**
 	 * @return true if, as things stand, any request of this type and these flags is

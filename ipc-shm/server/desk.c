@@ -505,6 +505,7 @@ static void hold(struct cn_client *c)
 {
 	c->desk->to_send -= cn_desk_sendable(c);
 	c->held = true;
+	c->awaits_turn = true;
 	cn_list_del(&c->ready);
 	CN_FIGURE_ADD(c->desk->stats->held, 1);
 }

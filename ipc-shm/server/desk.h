@@ -127,6 +127,8 @@ const struct cn_out *cn_desk_next_marked(void *desk);
 void cn_desk_sent(void *desk);
 /** Source: the same; then puts that client's next messages into space. @role owner */
 void cn_desk_sent_batch(void *desk, struct cn_batch_space *space);
+/** Source: sends short messages ahead of the offered one. @return true if SAFE @role owner */
+bool cn_desk_interleave(void *desk, struct cn_batch_space *space);
 /** Source: lets at most `max` clients see their events, and rings. @role owner */
 void cn_desk_show(void *desk, uint32_t max);
 /** Source. @return bytes that wait to be sent @role owner */

@@ -79,6 +79,7 @@ struct cn_client {
 	bool waiting;         /**< the request at `scan` cannot be looked at now */
 	bool direct_waiting;  /**< nor can the first of the direct queue */
 	bool held;            /**< its service holds its messages back */
+	bool awaits_turn;     /**< it has not had one since then */
 	bool no_backpressure; /**< it slows no sender */
 	enum cn_lag lag;
 	bool opened;          /**< the service has taken it */

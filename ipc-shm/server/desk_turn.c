@@ -2,7 +2,7 @@
 /*
  * Whose message is sent next; see desk.h. Reports of slow clients come first, then the control
  * plane's port, then the clients in turn, by bytes. What was offered stays first until it has been
- * sent: parts of it may be in frames.
+ * sent: parts of it may be in frames. Only short messages of other clients pass it.
  */
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
@@ -14,6 +14,8 @@
 /** Bytes that a client sends before the next has its turn, and the most that it may owe. */
 #define QUANTUM  (64 * 1024)
 #define DEBT_MAX (16 * QUANTUM)
+/** Clients with at most so many bytes to send pass one that has more. Floods take turns instead. */
+#define SPARSE_MAX (16u * 1024u)
 /** What reports that are not built yet count for in the backlog [bytes]: one frame. */
 #define REPORT_BYTES 256u
 
@@ -125,11 +127,11 @@ static struct cn_request request_of(const struct cn_spsc_var_rec *r)
 }
 
 /* Passes over the record that was first. */
-static inline void pass(struct cn_desk *d, struct cn_client *c)
+static inline void pass(struct cn_desk *d, struct cn_client *c, const struct cn_spsc_var_rec *rec)
 {
 	uint64_t before = cn_intake_backlog(c);
 
-	cn_intake_pass(c, &d->cur_rec);
+	cn_intake_pass(c, rec);
 	d->to_send -= before - cn_intake_backlog(c);
 	if (cn_intake_backlog(c) == 0) {
 		cn_list_del(&c->ready);
@@ -139,39 +141,121 @@ static inline void pass(struct cn_desk *d, struct cn_client *c)
 	}
 }
 
-/* The message that a client sends next, or NULL. Takes it out of the ready list if it has none. */
-static CN_ALWAYS_INLINE const struct cn_out *offer(
-	struct cn_desk *d, struct cn_client *c, uint32_t *budget)
+/* Finds the record that a client sends next. Takes it out of the ready list if it has none. */
+static CN_ALWAYS_INLINE bool first_record(
+	struct cn_desk *d, struct cn_client *c, uint32_t *budget, struct cn_spsc_var_rec *ret)
 {
 	uint64_t before = cn_intake_backlog(c);
-	int got = cn_intake_first(c, budget, &d->cur_rec);
-	const struct cn_out *out;
-	struct cn_request req;
+	int got = cn_intake_first(c, budget, ret);
 
 	d->to_send -= before - cn_intake_backlog(c);
 	if (got < 0) {
 		cn_desk_cut(d, c, CN_DESK_CUT_PROTOCOL);
 	}
-	if (got <= 0) {
-		if (cn_intake_backlog(c) == 0) {
-			cn_list_del(&c->ready);
-		}
-		return NULL;
+	if (got <= 0 && cn_intake_backlog(c) == 0) {
+		cn_list_del(&c->ready);
 	}
-	req = request_of(&d->cur_rec);
-	out = c->ops->outgoing(c->svc, c, &req);
+	return got > 0;
+}
+
+/* The message of that record; NULL if the service has dropped it, or holds the client back. */
+static CN_ALWAYS_INLINE const struct cn_out *message_of(
+	struct cn_desk *d, struct cn_client *c, uint32_t *budget, const struct cn_spsc_var_rec *rec)
+{
+	struct cn_request req = request_of(rec);
+	const struct cn_out *out = c->ops->outgoing(c->svc, c, &req);
+
 	if (c->held) {
 		return NULL;
 	}
 	if (out == NULL) {
-		pass(d, c);
+		pass(d, c, rec);
 		CN_FIGURE_ADD(d->stats->dropped, 1);
 		(*budget)--;
-		return NULL;
 	}
-	d->cur = c;
-	d->cur_last = false;
 	return out;
+}
+
+/* The message that a client sends next, or NULL. */
+static CN_ALWAYS_INLINE const struct cn_out *offer(
+	struct cn_desk *d, struct cn_client *c, uint32_t *budget)
+{
+	const struct cn_out *out = first_record(d, c, budget, &d->cur_rec)
+					   ? message_of(d, c, budget, &d->cur_rec)
+					   : NULL;
+
+	if (out != NULL) {
+		c->awaits_turn = false;
+		d->cur = c;
+		d->cur_last = false;
+	}
+	return out;
+}
+
+/** An interleaved frame that is being filled. */
+struct interleaved {
+	struct cn_batch_space *space;
+	struct cn_request last; /**< the others are of its kind, since a frame has one guarantee */
+	bool safe;
+	uint32_t budget;
+};
+
+/* Clients that were held back resume in order, or those that pass would use up a group's credit. */
+static bool may_pass(const struct cn_client *c)
+{
+	return c->batches != NULL && !c->awaits_turn && cn_intake_backlog(c) <= SPARSE_MAX;
+}
+
+/* A call of outgoing() cannot be taken back, so this has to be known before. */
+static bool fits(const struct interleaved *f, struct cn_client *c, const struct cn_request *req)
+{
+	const struct cn_batch_space *space = f->space;
+
+	return space->n < space->max && (!space->marked || c->send < c->mark) &&
+	       req->len + CN_BATCH_HEAD_MAX <= space->cap - space->bytes &&
+	       (space->n == 0 || (req->type == f->last.type && req->flags == f->last.flags));
+}
+
+/** Sends a client's first messages, up to one that does not fit: its own order stays. */
+static void interleave_client(struct cn_desk *d, struct cn_client *c, struct interleaved *f)
+{
+	struct cn_spsc_var_rec rec;
+
+	while (first_record(d, c, &f->budget, &rec)) {
+		const struct cn_request req = request_of(&rec);
+		const struct cn_out *out =
+			fits(f, c, &req) ? message_of(d, c, &f->budget, &rec) : NULL;
+
+		if (out == NULL) {
+			return;
+		}
+		cn_batch_space_put(f->space, out);
+		f->last = req;
+		f->safe = out->safe;
+		c->ops->sent(c->svc, c, &req);
+		pass(d, c, &rec);
+	}
+}
+
+bool cn_desk_interleave(void *desk, struct cn_batch_space *space)
+{
+	struct cn_desk *d = desk;
+	struct interleaved f = {.space = space, .budget = PASS_MAX};
+
+	if (d->cur == NULL || cn_intake_backlog(d->cur) <= SPARSE_MAX) {
+		return false;
+	}
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->ready, ready) {
+		if (space->n == space->max || space->cap - space->bytes < CN_BATCH_HEAD_MAX) {
+			break;
+		}
+		if (may_pass(c)) {
+			interleave_client(d, c, &f);
+		}
+	}
+	CN_FIGURE_ADD(d->stats->messages, space->n);
+	CN_FIGURE_ADD(d->stats->message_bytes, space->bytes);
+	return f.safe;
 }
 
 void cn_desk_sent(void *desk)
@@ -205,7 +289,7 @@ void cn_desk_sent(void *desk)
 	req = request_of(&d->cur_rec);
 	c->ops->sent(c->svc, c, &req);
 	c->credit = CN_MAX(c->credit - (int64_t)bytes, -(int64_t)DEBT_MAX);
-	pass(d, c);
+	pass(d, c, &d->cur_rec);
 	if (c->deaf) {
 		cn_desk_drop(d, c); /* it was cut off while the message was half in frames */
 	}

@@ -7,6 +7,9 @@
 #ifndef CN_BATCH_H
 #define CN_BATCH_H
 
+#include "rings/base/assert.h"
+#include "rings/base/msg.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -51,5 +54,19 @@ struct cn_batch_space {
 	uint32_t n;     /**< messages that were put there; 0 at first */
 	uint32_t bytes; /**< of those; 0 at first */
 };
+
+/** Appends a message that is known to fit. @role any */
+static inline void cn_batch_space_put(struct cn_batch_space *space, const struct cn_out *m)
+{
+	const uint32_t len = m->head_len + m->body_len;
+
+	cn_assert(space->n < space->max && len <= space->cap - space->bytes);
+	memcpy(space->data + space->bytes, m->head, m->head_len);
+	if (m->body_len != 0) {
+		memcpy(space->data + space->bytes + m->head_len, m->body, m->body_len);
+	}
+	space->lens[space->n++] = (uint16_t)len;
+	space->bytes += len;
+}
 
 #endif

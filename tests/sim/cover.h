@@ -73,6 +73,9 @@ enum cn_cover_fault {
 	X(HANDED_OVER, "parked tokens handed over")                                  \
 	X(OFFER_ACCEPTED, "offers accepted")                                         \
 	X(OFFER_OPEN, "open offers sent in a recovery")                              \
+	X(INTERLEAVED, "frames that passed a half-sent message")                     \
+	X(WINDOW_HALVED, "congestion windows that loss halved")                      \
+	X(LOAN, "tokens that a flood lent")                                          \
 	X(TRAILER, "parked tokens handed over in a frame")                           \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \
 	X(RELEASED, "synchronisations with a member of release 0.1.0")               \

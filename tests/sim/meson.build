@@ -57,6 +57,10 @@ sim_hot = executable('sim_hot', 'scenario/sim_hot.c', 'scenario/scenario.c',
   dependencies: [dep_sim, dep_assert_abort, cc.find_library('m')])
 test('sim_hot', sim_hot, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
+sim_sharing = executable('sim_sharing', 'scenario/sim_sharing.c', 'scenario/sharing_load.c',
+  'scenario/scenario.c', 'seeds.c', dependencies: dep_sim)
+test('sim_sharing', sim_sharing, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
+
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/detector_notes.c', 'quorum/plays/plays.c',
   'quorum/plays/leases.c', 'quorum/plays/outsiders.c', 'quorum/plays/choice.c',

@@ -109,6 +109,7 @@ struct cn_sim_options {
 	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
 	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
 	uint64_t sleeps;      /**< for one that, like 0.6.0, does not announce a hot ring */
+	uint64_t release_070; /**< for one without congestion control and interleaved frames */
 
 	struct cn_lasting lasting; /**< instead of `faults` */
 	cn_ns fault_period;        /**< mean time between two faults */
@@ -118,6 +119,7 @@ struct cn_sim_options {
 	uint32_t load_budget; /**< messages that all clients send together */
 	uint32_t load_max;    /**< longest payload [bytes] */
 	uint32_t burst_max;   /**< messages at once */
+	uint32_t bulk_len;    /**< of each message of every fourth client; 0: as the others */
 	uint32_t safe_ppm;
 	uint32_t churn_ppm; /**< an action is a join, leave or death of a client */
 	uint32_t n_groups;

@@ -362,6 +362,26 @@ static void draw_slow_readers(uint64_t seed, struct cn_sim_options *o)
 	o->n_clients = 3;
 }
 
+/**
+ * In a sixth of the runs some clients send in bulk, so that faults meet interleaved frames and a
+ * congestion window in use. Some runs have a node that knows neither. Drawn apart as well.
+ */
+static void draw_sharing(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 1618);
+
+	if (cn_rng_below(&r, 8) == 0) {
+		o->release_070 = 1ul << cn_rng_below(&r, o->n_nodes);
+	}
+	if (cn_rng_below(&r, 6) == 0 && o->n_nodes <= 9 && !o->slow_readers &&
+		!has(o, CN_FAULT_TINY)) {
+		o->bulk_len = (uint32_t)cn_rng_range(&r, 9000, 40000);
+		o->n_clients = 3;
+		o->burst_max = CN_MIN(o->burst_max, 2u);
+		o->load_period = o->load_period / 4 + 1;
+	}
+}
+
 void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_sim_options *ret)
 {
 	struct cn_rng r = cn_rng_init(seed, 0);
@@ -395,6 +415,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_hot(seed, o);
 	draw_detector(seed, o);
 	draw_slow_readers(seed, o);
+	draw_sharing(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);
 	o->end = o->token * turns;
 	o->quiet_at = o->end;

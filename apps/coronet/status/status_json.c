@@ -151,12 +151,22 @@ static void add_window(json_t *doc, const struct cn_status *s)
 		[CN_STATUS_BOUND_OFFER] = "local_maximum",
 		[CN_STATUS_BOUND_BUFFER] = "receive_buffer",
 	};
+	static const char *const limits[CN_WINDOW_LIMIT_N] = {
+		[CN_WINDOW_UNCONTROLLED] = "off",
+		[CN_WINDOW_FLOW_CONTROL] = "window_size",
+		[CN_WINDOW_DEMAND] = "demand",
+		[CN_WINDOW_DELAY] = "delay",
+		[CN_WINDOW_LOSS] = "loss",
+		[CN_WINDOW_SHARING] = "sharing",
+	};
 	bool agreed = s->window_bound != CN_STATUS_BOUND_PENDING;
 
 	cn_json_set_string(doc, "window", window_phrase(s).text);
 	set_optional(doc, "window_size", agreed, s->window_size);
 	set_optional(doc, "max_messages", agreed, s->max_messages);
 	cn_json_set_string(doc, "window_bound", bounds[s->window_bound]);
+	set_optional(doc, "congestion_window", s->congestion_window != 0, s->congestion_window);
+	cn_json_set_string(doc, "congestion_limit", limits[s->congestion_limit]);
 	json_object_set_new(doc, "receive_buffer", json_sprintf("%u frames", s->rx_capacity));
 	cn_json_set_number(doc, "receive_buffer_frames", s->rx_capacity);
 }

@@ -57,6 +57,22 @@ static void print_ring(const struct cn_status *s, enum cn_detail detail, FILE *o
 	}
 }
 
+static void print_congestion(const struct cn_status *s, FILE *out)
+{
+	static const char *const limits[CN_WINDOW_LIMIT_N] = {
+		[CN_WINDOW_FLOW_CONTROL] = "the window above",
+		[CN_WINDOW_DEMAND] = "demand, and grows with it",
+		[CN_WINDOW_DELAY] = "queueing delay",
+		[CN_WINDOW_LOSS] = "packet loss",
+		[CN_WINDOW_SHARING] = "other clients' short messages",
+	};
+
+	if (s->congestion_limit != CN_WINDOW_UNCONTROLLED) {
+		(void)fprintf(out, "congestion window: %u frames; limited by %s\n",
+			s->congestion_window, limits[s->congestion_limit]);
+	}
+}
+
 static void print_missing(const struct cn_status *s, enum cn_detail detail, FILE *out)
 {
 	struct cn_status_ids missing = cn_status_text_missing(s);
@@ -130,6 +146,7 @@ void cn_status_text_print(
 	print_missing(s, detail, out);
 	print_faults(s, out);
 	(void)fprintf(out, "window: %s\n", cn_status_text_window(s).text);
+	print_congestion(s, out);
 	(void)fprintf(out, "receive buffer: %u frames\n", s->rx_capacity);
 	for (unsigned link = 0; link < CN_STATUS_LINKS; link++) {
 		const struct cn_status_bypass *b = &s->bypass[link];

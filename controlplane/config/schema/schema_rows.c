@@ -310,6 +310,12 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"is hot: it stays ready to send, and repairs a loss within round trips. "
 			"That takes about 10,000 packets a second to and from one member. `no` on "
 			"any node turns it off."},
+	{"totem.congestion_control", BOOL(NO_YES), RESTART, .deflt = "yes",
+		CONF(totem.congestion_control),
+		.help = "Coronet's own. Senders keep no more frames in flight than the network "
+			"carries without loss or long queues. `no` on any node turns it off, and "
+			"so "
+			"does a member that runs Corosync or a release before 0.8.0."},
 	{"totem.busy_poll", U32, RESTART, .unit = "us", .min = 0, .max = 10000, .deflt = "100",
 		CONF(totem.busy_poll_us),
 		.help = "Coronet's own. With `idle: block`, how long the poll thread busy-polls "

@@ -116,6 +116,13 @@ static void delivery_awaits_merge(void *env, bool awaits, bool is_late)
 	cn_sync_awaits_merge(p->sync, awaits, is_late);
 }
 
+static enum cn_traffic delivery_traffic(void *env, bool has_datagrams, cn_ns now)
+{
+	struct cn_planes *p = env;
+
+	return cn_sync_traffic(p->sync, has_datagrams, now);
+}
+
 const struct cn_delivery_ops cn_core_ops_delivery = {
 	.ready = delivery_ready,
 	.message = delivery_message,
@@ -127,6 +134,7 @@ const struct cn_delivery_ops cn_core_ops_delivery = {
 	.command = delivery_command,
 	.publish = delivery_publish,
 	.awaits_merge = delivery_awaits_merge,
+	.traffic = delivery_traffic,
 };
 
 const struct cn_source_ops cn_core_ops_source = {
@@ -135,6 +143,7 @@ const struct cn_source_ops cn_core_ops_source = {
 	.next = cn_desk_next,
 	.sent = cn_desk_sent,
 	.sent_batch = cn_desk_sent_batch,
+	.interleave = cn_desk_interleave,
 	.mark = cn_desk_mark,
 	.next_marked = cn_desk_next_marked,
 	.backlog = cn_desk_backlog,

@@ -337,6 +337,9 @@ static void burst(struct cn_load *l, struct cn_client *c)
 		bool safe = cn_rng_chance(&l->rng, l->sim->opt.safe_ppm);
 		uint32_t len = flood ? (uint32_t)cn_rng_below(&l->rng, CN_READER_PAYLOAD_MAX)
 				     : draw_length(l);
+		if (l->sim->opt.bulk_len != 0 && c->pid % 4 == 0) {
+			len = l->sim->opt.bulk_len;
+		}
 		l->sim->budget--;
 		send_message(c, len, safe);
 	}
@@ -540,4 +543,9 @@ void cn_load_send(struct cn_load *l, uint32_t pid, uint32_t len, bool safe)
 uint8_t *cn_load_claim(struct cn_load *l, uint32_t pid, uint32_t len)
 {
 	return ask(client_with(l, pid), CN_REQ_CPG_MCAST, GUARANTEE_AGREED, NULL, len);
+}
+
+uint32_t cn_load_waiting_of(struct cn_load *l, uint32_t pid)
+{
+	return client_with(l, pid)->n_waiting;
 }

@@ -46,6 +46,8 @@ uint32_t cn_load_join(struct cn_load *l, uint32_t group);
 void cn_load_send(struct cn_load *l, uint32_t pid, uint32_t len, bool safe);
 /** It sends an AGREED message. @return its len bytes, to be filled in at once */
 uint8_t *cn_load_claim(struct cn_load *l, uint32_t pid, uint32_t len);
+/** @return its requests that wait to be sent */
+uint32_t cn_load_waiting_of(struct cn_load *l, uint32_t pid);
 /** @} */
 
 #endif

@@ -143,25 +143,71 @@ static const struct cn_out *src_next_marked(void *env)
 	return l->marked ? *out : NULL;
 }
 
+/** The first request of the client whose turn it is has left as this message. */
+static void request_sent(struct cn_load *l, uint32_t msg)
+{
+	struct cn_client *c = l->turn;
+
+	l->sim->trace.msg.at[msg].submitted = first_request(c)->at;
+	l->engine.clients->sent(l->e, c, &first_request(c)->req);
+	drop_first(c);
+}
+
 static void src_sent(void *env)
 {
 	struct cn_load *l = env;
 	struct cn_client *c = l->turn;
 	uint32_t msg = cn_observe_sent(l->node, l->node->out[CN_OUT_NORMAL]);
 
+	if (c != NULL && !l->farewell) {
+		request_sent(l, msg);
+	}
 	l->node->out[CN_OUT_NORMAL] = NULL;
 	l->turn = NULL;
 	l->marked = false;
-	if (c == NULL) {
-		return;
+	if (c != NULL) {
+		cn_list_del(&c->all); /* the others first */
+		cn_list_add_tail(&l->clients, &c->all);
 	}
-	if (!l->farewell) {
-		l->sim->trace.msg.at[msg].submitted = first_request(c)->at;
-		l->engine.clients->sent(l->e, c, &first_request(c)->req);
-		drop_first(c);
+}
+
+static bool may_pass(struct cn_client *c, const struct cn_batch_space *space, uint16_t flags)
+{
+	const struct pending *p = first_request(c);
+
+	return p != NULL && p->looked && !c->held && (p->marked || !space->marked) &&
+	       space->n < space->max && (space->n == 0 || p->req.flags == flags) &&
+	       p->req.len + CN_BATCH_HEAD_MAX <= space->cap - space->bytes;
+}
+
+/** Unlike the daemon, this lets any client pass any other, so that faults often meet that. */
+static bool src_interleave(void *env, struct cn_batch_space *space)
+{
+	struct cn_load *l = env;
+	struct cn_client *passed = l->turn;
+	uint16_t flags = 0;
+	bool safe = false;
+
+	if (passed == NULL || l->farewell) {
+		return false;
 	}
-	cn_list_del(&c->all); /* the others first */
-	cn_list_add_tail(&l->clients, &c->all);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		while (c != passed && may_pass(c, space, flags)) {
+			const struct cn_request *req = &first_request(c)->req;
+			const struct cn_out *out = l->engine.clients->outgoing(l->e, c, req);
+
+			if (out == NULL) {
+				break;
+			}
+			cn_batch_space_put(space, out);
+			flags = req->flags;
+			safe = out->safe;
+			l->turn = c;
+			request_sent(l, cn_observe_sent(l->node, out));
+		}
+	}
+	l->turn = passed;
+	return safe;
 }
 
 static uint32_t src_backlog(void *env)
@@ -233,6 +279,7 @@ const struct cn_source_ops cn_load_source = {
 	.show = src_show,
 	.next = src_next,
 	.sent = src_sent,
+	.interleave = src_interleave,
 	.mark = src_mark,
 	.next_marked = src_next_marked,
 	.backlog = src_backlog,

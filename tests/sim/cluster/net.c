@@ -139,9 +139,13 @@ static void forward(void *env, uint64_t arg)
 {
 	struct flight *f = env;
 	struct cn_net *n = f->net;
-	cn_ns queued =
-		cn_switch_egress(&n->sim->opt.net_switch, &n->port[f->to], f->p->len, n->sim->now);
+	struct cn_switch_conf sw = n->sim->opt.net_switch;
+	cn_ns queued;
 
+	if (sw.slow_mbit != 0 && f->to + 1 == n->sim->opt.n_nodes) {
+		sw.port_mbit = sw.slow_mbit;
+	}
+	queued = cn_switch_egress(&sw, &n->port[f->to], f->p->len, n->sim->now);
 	if (queued != CN_NEVER && !n->sim->closing) {
 		cn_sim_at(n->sim, n->sim->now + queued, arrive, f, arg);
 		return;
@@ -262,13 +266,19 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	cn_ns delay = queued + o->latency + (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
 	const struct path *path = path_of(n, from, to);
 	struct packet *sent = p;
+	cn_ns leaves;
 
 	if (from == to) { /* the kernel's loop: nothing happens to it but that it takes a moment */
 		launch(n, p, to, CN_US(1) + (o->steady ? 0 : cn_rng_below(&n->rng, CN_US(20))),
 			arrive);
 		return;
 	}
-	delay += charge_sender(n->sim, from, p->len);
+	leaves = charge_sender(n->sim, from, p->len);
+	if (o->net_switch.no_multicast) {
+		leaves += cn_switch_ingress(
+			&o->net_switch, &n->port[from], p->len, n->sim->now + leaves);
+	}
+	delay += leaves;
 	if (n->lose_nth != 0 && !is_plain_frame(p, to) && --n->lose_nth == 0) {
 		return;
 	}
@@ -397,9 +407,10 @@ static uint32_t op_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n
 			return i;
 		}
 		struct packet *p = to_packet(tx[i].frame);
-		cn_ns queued = sw->port_mbit == 0 ? 0
-						  : cn_switch_ingress(sw, &net->port[t->idx],
-							    p->len, net->sim->now);
+		cn_ns queued =
+			sw->port_mbit == 0 || sw->no_multicast
+				? 0
+				: cn_switch_ingress(sw, &net->port[t->idx], p->len, net->sim->now);
 		cn_observe_tx(net->sim, t->proc, p->data, p->len);
 		for (uint32_t to = 0; to < net->sim->opt.n_nodes; to++) {
 			if (is_for(t, &tx[i], to)) {

@@ -288,6 +288,11 @@ static void dl_command(void *env, const struct cn_channel_item *it)
 	cn_load_command(((struct cn_node *)env)->load, it);
 }
 
+static enum cn_traffic dl_traffic(void *env, bool has_datagrams, cn_ns now)
+{
+	return cn_sync_traffic(((struct cn_node *)env)->sync, has_datagrams, now);
+}
+
 static const struct cn_delivery_ops delivery_ops = {
 	.ready = dl_ready,
 	.message = dl_message,
@@ -296,6 +301,7 @@ static const struct cn_delivery_ops delivery_ops = {
 	.sync_sent = dl_sync_sent,
 	.sync_backlog = dl_sync_backlog,
 	.command = dl_command,
+	.traffic = dl_traffic,
 };
 
 static uint64_t features_of(const struct cn_node *n)
@@ -307,12 +313,14 @@ static uint64_t features_of(const struct cn_node *n)
 		CN_FEATURE_PARK |
 		(cn_sim_mask_has(o->no_trailers, n->idx) ? 0 : CN_FEATURE_FRAME_HANDOVER);
 	bool polls = o->hot != 0 && !cn_sim_mask_has(o->sleeps | o->no_trailers, n->idx);
+	bool shares = !cn_sim_mask_has(o->release_070 | o->no_trailers, n->idx);
 
 	if (cn_sim_mask_has(o->released, n->idx)) {
 		return released;
 	}
 	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
-	       (o->lease != 0 ? parking : 0) | (polls ? CN_FEATURE_HOT : 0);
+	       (o->lease != 0 ? parking : 0) | (polls ? CN_FEATURE_HOT : 0) |
+	       (shares ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
 }
 
 static void sync_op_done(void *env, const struct cn_limits *limits)
@@ -616,6 +624,9 @@ void cn_node_count(const struct cn_node *n)
 	c->mark[CN_MARK_HANDED_OVER] += t->token_handovers;
 	c->mark[CN_MARK_TRAILER] += t->frame_handovers;
 	c->mark[CN_MARK_OFFER_ACCEPTED] += t->offers_accepted;
+	c->mark[CN_MARK_INTERLEAVED] += t->mcast_interleaved;
+	c->mark[CN_MARK_WINDOW_HALVED] += t->congestion_events;
+	c->mark[CN_MARK_LOAN] += t->token_loans;
 	c->mark[CN_MARK_PARK_AGAIN] += t->park_retx;
 	c->mark[CN_MARK_ACCELERATED] += t->mcast_behind;
 	c->mark[CN_MARK_TOKEN_AGAIN] += t->token_retx;

@@ -8,6 +8,7 @@
 
 #include "rings/base/time.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /** The switch of a run. Zeroed: there is none, and packets take no time to send. */
@@ -15,6 +16,8 @@ struct cn_switch_conf {
 	uint32_t sender_mbit;  /**< from each node to the switch */
 	uint32_t port_mbit;    /**< from the switch to each node */
 	uint32_t buffer_bytes; /**< of each egress port */
+	uint32_t slow_mbit;    /**< of the port to the last node; 0: as the others */
+	bool no_multicast;     /**< a sender's link carries a copy for each receiver */
 };
 
 /** The two directions of one node's cable: when each has sent all that it has queued. */

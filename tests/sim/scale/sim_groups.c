@@ -241,7 +241,8 @@ static void open_cluster(uint32_t n_nodes)
 
 	cn_lasting_options(n_nodes, CN_SEC(1), CN_US(10), (struct cn_lasting){0}, &o);
 	o.rx_queue = o.window_frames = 4096;
-	o.net_switch = (struct cn_switch_conf){LINK_MBIT, LINK_MBIT, 1u << 20};
+	o.net_switch = (struct cn_switch_conf){
+		.sender_mbit = LINK_MBIT, .port_mbit = LINK_MBIT, .buffer_bytes = 1u << 20};
 	o.cpu = (struct cn_cpu_speed){
 		.step_ns = 500, .datagram_ns = CN_US(2), .kilobyte_ns = CN_US(1)};
 	sim = cn_sim_open(&o);

@@ -12,6 +12,7 @@
  * H4  A stalled member is sent a number of copies that grows with the logarithm of the stall.
  * H5  An offer that is open when its ring ends is delivered once, wherever recovery is interrupted.
  * H6  A member that misses many frames is named while that lasts, also between idle rounds.
+ * H7  A rare sender beside a frequent one takes two hops too, however regular it is.
  */
 #include "dataplane/totem/park_wire.h"
 #include "tests/sim/cluster/faults.h"
@@ -205,6 +206,24 @@ static void check_arrivals(uint32_t n_nodes)
 		expect_at_most(&r, "H1", "hops after a quiet", hops_since(&r, from, true), 1);
 	}
 	finish(&r, "arrivals");
+}
+
+/** H7. Node 2 sends once whenever it has the token, as in a dialogue. Node 1 does not. */
+static void check_rare_sender(void)
+{
+	struct run r;
+
+	start(&r, 3, LEASE, true);
+	for (uint32_t i = 0; i < 20 * 5; i++) {
+		const uint32_t from = r.sim->trace.rec.n;
+
+		submit(&r, 1 + (i % 5 == 0));
+		cn_scenario_wait(r.sim, LOW_LOAD / 10);
+		if (i % 5 == 0 && i != 0) {
+			expect_at_most(&r, "H7", "hops to all", hops_since(&r, from, true), 2);
+		}
+	}
+	finish(&r, "rare_sender");
 }
 
 /** The path from node a to node b loses everything for so long. */
@@ -491,6 +510,7 @@ static void check_all(void)
 	for (uint32_t n_senders = 1; n_senders <= 3; n_senders++) {
 		check_single_losses(LEASE, n_senders);
 	}
+	check_rare_sender();
 	check_lost_handover();
 	check_lost_tokens();
 	check_lost_request();

@@ -4,7 +4,8 @@
  * happens and, for a frame, its length (u16) and its bytes: frames that claim to be of the ring
  * (their ring id is put right, so that they get past the door), frames as they are, time, messages
  * of our own, the end of synchronisation (of odd length: the token may be parked; 7: the ring is
- * hot). Whatever comes, the invariants hold, and every frame is put back exactly once.
+ * hot; from 8 on: it is shared, with congestion control and interleaved frames). Whatever comes,
+ * the invariants hold, and every frame is put back exactly once.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -90,6 +91,16 @@ static void op_done(void *env, enum cn_out_set set)
 	w.waits--;
 }
 
+static bool op_interleave(void *env, struct cn_batch_space *space)
+{
+	(void)env;
+	for (uint32_t i = 0; i < w.waits % 3; i++) {
+		cn_batch_space_put(
+			space, &(struct cn_out){.head = (const uint8_t *)"short", .head_len = 5});
+	}
+	return w.waits % 2 != 0;
+}
+
 static void op_mark(void *env)
 {
 	(void)env; /* op_next() takes every message for a marked one */
@@ -141,6 +152,7 @@ static const struct cn_totem_ops ops = {
 	.next = op_next,
 	.done = op_done,
 	.backlog = op_backlog,
+	.interleave = op_interleave,
 	.mark = op_mark,
 	.deliver = op_deliver,
 	.conf = op_conf,
@@ -227,9 +239,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			w.waits += len % 8;
 			cn_totem_kick(w.t, w.now);
 		} else if (op == 2) {
-			limits.features = CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0) |
-					  (len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0) |
-					  (len % 8 == 7 ? CN_FEATURE_HOT : 0);
+			limits.features =
+				CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0) |
+				(len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0) |
+				(len % 8 == 7 ? CN_FEATURE_HOT : 0) |
+				(len >= 8 ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
+			cn_totem_traffic(w.t, len >= 8 ? CN_TRAFFIC_MIXED : CN_TRAFFIC_LIGHT);
 			w.short_messages |= len % 8 == 7 && w.waits == 0;
 			cn_totem_sync_done(w.t, &limits);
 		} else {

@@ -18,6 +18,7 @@ POLLS = {"idle": "yield", "token_lease": 200}
 # higher rate several nodes of a busy host would always want the token at once.
 ORDERS = ("--random", "--rate", 40, "--min", 8, "--max", 1500)
 LONG = ("--random", "--rate", 5, "--max", 200000)
+FLOOD = ("--rate", 100, "--min", 300000, "--max", 400000)
 LINE = "hot ring: yes, every member polls\n"
 
 
@@ -103,20 +104,28 @@ def over_each_link(run, count):
     expect_equal("the ring", run.wait(), ring)
 
 
+def beside_flood(run):
+    """Short messages of node 1 pass the long ones of another client there, which is then killed."""
+    flood = run.client(1, *FLOOD)
+    grows(run, "srp.mcast_interleaved", 3, [1])
+    run.kill_client(flood)
+
+
 def links_are_up(text):
     lines = [line for line in text.splitlines() if line.startswith("link: ")]
     return lines and not any(re.search(": (down|silent)", line) for line in lines)
 
 
 def transport(args, links=1, totem=None, **cluster):
-    """A hot ring of three takes offers before, during and after loss, a pulled cable, a stall and
-    the death of a node."""
+    """A hot ring of three takes offers before, during and after a flood, loss, a pulled cable, a
+    stall and the death of a node."""
     count = 300 if args.full else 10
     with vsrun.Run(args.build, 3, {**POLLS, **(totem or {})}, seed=args.seed, **cluster) as run:
         run.up()
         send(run, *run.nodes)
         run.client(1, *LONG)
         takes_offers(run, count=count)
+        beside_flood(run)
         through_loss(run, 3, count)
         if links == 2:
             over_each_link(run, count)

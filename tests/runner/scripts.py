@@ -21,6 +21,7 @@ OTHER_SUITE = {
     "integration/dpdk/test_dpdk_guest.py": "eal",
     "integration/dpdk/test_eal_args.py": "eal",
     "integration/test_hot_defaults.py": "hot",
+    "integration/test_shared_ring.py": "faults",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
     "integration/replicas/test_replica_room.py": "large",

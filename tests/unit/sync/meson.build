@@ -1,4 +1,4 @@
-foreach name : ['exec_wire', 'sync_wire', 'sync_wait']
+foreach name : ['exec_wire', 'sharing', 'sync_wire', 'sync_wait']
   test('sync_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_sync]), suite: 'unit')
 endforeach

@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A flood beside short messages on real daemons, behind a switch with slow ports and small buffers.
+hot_ring.transport() has the part that each transport must pass."""
+
+import json
+
+import hot_ring
+import netns
+import shaping
+import vsrun
+from checks import expect, expect_equal
+
+FLOOD = ("--rate", 400, "--min", 60000, "--max", 70000)
+SHORT = ("--random", "--rate", 100, "--max", 500)
+
+
+def congestion_limit(run, node):
+    return json.loads(hot_ring.status(run, node, "--json"))["congestion_limit"]
+
+
+def shallow_buffers(args):
+    """Few packets are dropped, and short messages pass the long ones, also through a crash."""
+    with vsrun.Run(args.build, 3, seed=args.seed, transport=netns.Knet(1, "openssl")) as run:
+        run.up()
+        ring = run.wait()
+        with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS) as queues:
+            for node in run.nodes:
+                run.client(node, *SHORT)
+            run.client(1, *FLOOD)
+            hot_ring.grows(run, "srp.mcast_tx", 5000)
+            before = queues.counts()
+            hot_ring.grows(run, "srp.mcast_tx", 100000 if args.full else 10000)
+            # A busy host spoils some round trips. Without congestion control 10 % and more is lost.
+            dropped = (queues.counts() - before).dropped_percent
+            expect(dropped < 3, f"{dropped:.1f} % of the packets were dropped")
+            vsrun.wait_for(lambda: congestion_limit(run, 1) in ("delay", "loss"), 30,
+                           lambda: hot_ring.status(run, 1))
+            expect("\ncongestion window: " in hot_ring.status(run, 1), "the status has no window")
+            expect_equal("the ring", run.wait(), ring)
+            run.kill(3)
+            run.wait()
+            hot_ring.grows(run, "srp.mcast_interleaved", 20, [1])
+        return f"{dropped:.2f} % dropped; {hot_ring.end(run)}"
+
+
+def turned_off(args):
+    with vsrun.Run(args.build, 2, {"congestion_control": "no"}, seed=args.seed) as run:
+        run.up()
+        hot_ring.send(run, *run.nodes)
+        hot_ring.grows(run, "srp.mcast_tx", 80)
+        expect_equal("the limit", congestion_limit(run, 1), "off")
+        return hot_ring.end(run)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__),
+                [("shallow buffers", shallow_buffers), ("turned off", turned_off)])

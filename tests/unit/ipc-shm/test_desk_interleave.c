@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Which messages the client poller lets pass another client's long one. */
+#include "ipc-shm/server/desk.h"
+#include "tests/unit/ipc-shm/fake_service.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+/* after the three that it wants before it */
+#include <cmocka.h>
+
+#define LONG 100000u
+
+enum { FLOODER, FIRST, SECOND, N_CLIENTS };
+
+static struct cn_ipc_page page;
+static struct cn_fake_service svc;
+static struct cn_fake_client clients[N_CLIENTS];
+static struct cn_desk *desk;
+
+static bool ignore(void *env, const struct cn_desk_item *it)
+{
+	return env == NULL && it != NULL;
+}
+
+static bool is_uniform(void *env, struct cn_client *c, const struct cn_request *r)
+{
+	(void)env;
+	(void)c;
+	(void)r;
+	return false;
+}
+
+/** Submits a message that begins with the letter. */
+static void submit(unsigned client, uint16_t type, char letter, uint32_t len)
+{
+	static char body[LONG];
+
+	body[0] = letter;
+	assert_true(cn_fake_client_put(&clients[client], type, body, len));
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+}
+
+/** The flooder's long message is half sent. */
+static int setup(void **state)
+{
+	static const struct cn_batch_ops batches = {.is_uniform = is_uniform};
+	const struct cn_desk_conf conf = {.size = sizeof conf,
+		.n_clients = N_CLIENTS,
+		.page = &page,
+		.batches = &batches,
+		.event = ignore};
+
+	(void)state;
+	page = (struct cn_ipc_page){0};
+	svc = (struct cn_fake_service){.api = &cn_desk_api};
+	assert_int_equal(cn_desk_open(&conf, &desk), 0);
+	assert_int_equal(cn_desk_service(desk, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
+	for (unsigned i = 0; i < N_CLIENTS; i++) {
+		cn_fake_client_open(&clients[i], 1ull << 32 | i, CN_SERVICE_CPG);
+		cn_desk_command(desk,
+			&(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = clients[i].c});
+	}
+	submit(FLOODER, CN_FAKE_SEND, 'L', LONG);
+	assert_int_equal(cn_desk_next(desk)->body_len, LONG);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	cn_desk_close(desk);
+	for (unsigned i = 0; i < N_CLIENTS; i++) {
+		cn_fake_client_close(&clients[i]);
+	}
+	return 0;
+}
+
+/** Fills a frame for four messages. @return their letters */
+static const char *interleave(bool marked)
+{
+	static char letters[5];
+	uint8_t data[1300];
+	uint16_t lens[4];
+	struct cn_batch_space space = {
+		.data = data, .lens = lens, .cap = sizeof data, .max = 4, .marked = marked};
+
+	assert_false(cn_desk_interleave(desk, &space));
+	cn_desk_check(desk);
+	for (uint32_t i = 0, at = 0; i < space.n; at += lens[i++]) {
+		letters[i] = (char)data[at];
+	}
+	letters[space.n] = '\0';
+	return letters;
+}
+
+static void interleave__several_clients__each_keeps_its_order(void **state)
+{
+	(void)state;
+	submit(FLOODER, CN_FAKE_SEND, 'x', 10);
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	submit(FIRST, CN_FAKE_SEND, 'M', 2000);
+	submit(FIRST, CN_FAKE_SEND, 'y', 10);
+	submit(SECOND, CN_FAKE_SEND, 'b', 10);
+	submit(SECOND, CN_FAKE_DONE, '-', 10);
+	submit(SECOND, CN_FAKE_SEND, 'c', 10);
+	assert_string_equal(interleave(false), "abc");
+	assert_string_equal(interleave(false), "");
+	assert_int_equal(svc.n_sent, 3);
+	assert_int_equal(page.stats.messages, 3);
+}
+
+static void interleave__a_full_frame_or_another_kind__waits_for_the_next(void **state)
+{
+	(void)state;
+	for (const char *letter = "abcde"; *letter != '\0'; letter++) {
+		submit(FIRST, CN_FAKE_SEND, *letter, 100);
+	}
+	submit(FIRST, CN_FAKE_SEND, 'f', 1000);
+	submit(FIRST, CN_FAKE_WAIT, 'g', 1);
+	assert_string_equal(interleave(false), "abcd");
+	assert_string_equal(interleave(false), "e");
+	assert_string_equal(interleave(false), "f");
+	assert_string_equal(interleave(false), "g");
+}
+
+static void interleave__without_a_lease__only_marked_messages(void **state)
+{
+	(void)state;
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	cn_desk_mark(desk);
+	submit(FIRST, CN_FAKE_SEND, 'b', 10);
+	submit(SECOND, CN_FAKE_SEND, 'c', 10);
+	assert_string_equal(interleave(true), "a");
+	assert_string_equal(interleave(false), "bc");
+}
+
+static void interleave__a_flood_of_short_messages__waits_for_its_turn(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 200; i++) {
+		submit(FIRST, CN_FAKE_SEND, 'x', 100);
+	}
+	submit(SECOND, CN_FAKE_SEND, 'a', 10);
+	assert_string_equal(interleave(false), "a");
+}
+
+static void interleave__a_client_that_was_held__waits_for_its_turn(void **state)
+{
+	(void)state;
+	submit(FIRST, CN_FAKE_SEND, 'x', 10);
+	submit(SECOND, CN_FAKE_SEND, 'a', 10);
+	cn_desk_api.hold(clients[FIRST].c);
+	cn_desk_api.resume(clients[FIRST].c);
+	assert_string_equal(interleave(false), "a");
+}
+
+#define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		T(interleave__several_clients__each_keeps_its_order),
+		T(interleave__a_full_frame_or_another_kind__waits_for_the_next),
+		T(interleave__without_a_lease__only_marked_messages),
+		T(interleave__a_flood_of_short_messages__waits_for_its_turn),
+		T(interleave__a_client_that_was_held__waits_for_its_turn),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The links of a transport that speaks knet: their settings, and the report of their state for the
- * control thread. Part of the interface in transport.h.
+ * control thread. RDMA with two links makes that report too. Part of the interface in transport.h.
  */
 #ifndef CN_LINKS_H
 #define CN_LINKS_H

@@ -94,6 +94,8 @@ enum cn_link_state {
 /** One kind of transport. Immutable; lives as long as the program. */
 struct cn_transport_ops {
 	const char *name; /**< as in totem.transport */
+	/** The table to use in its place if the node has a second link. NULL: this one. */
+	const struct cn_transport_ops *dual;
 
 	/**
 	 * Allocates memory for the frames that the device can reach, before open(). NULL: any
@@ -211,7 +213,7 @@ struct cn_transport_ops {
 	 * shows it. NULL: never. @role data */
 	bool (*links_changed)(struct cn_transport *t);
 	/** @return the newest report, valid until the next call; NULL, as the operation may be: it
-	 * does not speak knet. @role control */
+	 * has neither knet's links nor two of RDMA. @role control */
 	const struct cn_links_report *(*links_report)(struct cn_transport *t);
 
 	/** Frames do not reach this node: searches its paths' MTUs now. NULL: it never searches.

@@ -97,6 +97,10 @@ if dep_verbs.found()
       'rdma/rdma_world.c', 'rdma/sim_rdma.c', 'mutants.c', 'seeds.c', link_args: rdma_wrap,
       dependencies: [dep_rdma_bed, dep_sim_check]),
     env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
+  test('sim_rdma_dual', executable('sim_rdma_dual', 'rdma/dual_world.c', 'rdma/sim_rdma_dual.c',
+      '../unit/rdma/ring_bed.c', 'mutants.c', 'seeds.c',
+      dependencies: [dep_rdma_bed, dep_sim_check, dep_effects, dep_membership, dep_core]),
+    env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 1200)
 endif
 
 simfs_lib = static_library('simfs', 'disk_log/simfs.c', 'disk_log/simfs_damage.c',

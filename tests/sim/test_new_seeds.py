@@ -13,7 +13,8 @@ import sys
 # Seeds of the long form, about five minutes of CPU time each or less; the short form has a 50th.
 SEEDS = {"sim_swarm": 3000, "sim_quorum": 1500, "sim_durable": 3000, "sim_service": 3000,
          "load/sim_load": 1000, "sim_replica": 3000, "sim_store": 10000, "sim_mirror": 10000,
-         "sim_knet": 1000, "sim_links": 1000, "sim_narrow": 1000, "sim_rdma": 10000}
+         "sim_knet": 1000, "sim_links": 1000, "sim_narrow": 1000, "sim_rdma": 10000,
+         "sim_rdma_dual": 1000}
 SEEDS_A_DAY = 100000
 
 

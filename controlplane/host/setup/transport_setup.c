@@ -155,6 +155,8 @@ static void fill_rdma(struct cn_uplink *u, bool watched)
 
 	u->rdma = (struct cn_rdma_conf){.device = c->device,
 		.port = c->port,
+		.second_local = addr_of(&u->conf->link[1].bind),
+		.second_group = addr_of(&u->conf->link[1].mcast),
 		.data = data[c->data],
 		.gid_index = c->gid_index,
 		.pkey = c->pkey,
@@ -247,6 +249,9 @@ int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 	u->ops = cn_registry_load(names[conf->totem.transport], errbuf, errlen);
 	if (u->ops == NULL) {
 		return fall_back(u, errbuf) ? 0 : -ENOENT;
+	}
+	if (u->ops->dual != NULL && conf->link[1].bind.sa.sa_family != AF_UNSPEC) {
+		u->ops = u->ops->dual;
 	}
 	if (u->ops->memory != NULL) {
 		do {

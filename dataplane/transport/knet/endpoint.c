@@ -284,8 +284,7 @@ int cn_knet_open(const struct cn_transport_conf *conf, const struct cn_knet_driv
 	k->sessions = (struct cn_gcm){.node = k->me, .ring = k->keyring};
 	k->driver = *driver;
 	k->conf = *conf->links;
-	k->reports.reading = 1;
-	k->reports.spare = 2;
+	cn_link_reports_init(&k->reports);
 	rc = cn_knet_peers_set(k, conf->peers, conf->n_peers);
 	if (rc != 0) {
 		free(k);

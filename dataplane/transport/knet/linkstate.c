@@ -141,6 +141,26 @@ static void ask_others(struct cn_knet_linkstate *s, uint32_t link, cn_ns now)
 	}
 }
 
+static void take_down(struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link)
+{
+	struct cn_knet_link *l = &s->link[link];
+
+	l->down_count += l->up;
+	l->up = false;
+	l->flapped = true;
+	l->pongs = 0;
+	cn_knet_linkstate_choose(s, conf);
+}
+
+void cn_knet_linkstate_on_failure(
+	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link)
+{
+	cn_knet_loss_on_restart(&s->link[link].loss);
+	if (s->link[link].pongs != 0) {
+		take_down(s, conf, link);
+	}
+}
+
 void cn_knet_linkstate_on_due(
 	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now)
 {
@@ -149,11 +169,7 @@ void cn_knet_linkstate_on_due(
 
 	cn_assert(has(s->configured, link) && now >= l->ping_at);
 	if (l->pongs != 0 && has_timed_out(l, &conf->link[link], now)) {
-		l->down_count += l->up;
-		l->up = false;
-		l->flapped = true;
-		l->pongs = 0;
-		cn_knet_linkstate_choose(s, conf);
+		take_down(s, conf, link);
 	}
 	if (l->unanswered == 0) {
 		l->asked_at = now;
@@ -275,6 +291,29 @@ void cn_knet_linkstate_on_data(
 		l->ping_at = cn_ns_min(
 			l->ping_at, CN_MAX(now + CHECK_DELAY, l->pinged_at + check_interval(l)));
 	}
+}
+
+static uint32_t in_us(cn_ns t)
+{
+	return (uint32_t)cn_ns_min((t + CN_US(1) - 1) / CN_US(1), UINT32_MAX);
+}
+
+void cn_knet_linkstate_report(
+	const struct cn_knet_linkstate *s, uint32_t link, struct cn_link_status *ret)
+{
+	const struct cn_knet_link *l = &s->link[link];
+
+	*ret = (struct cn_link_status){.link = (uint8_t)link,
+		.up = l->up,
+		.carries_data = l->pongs != 0 && has(s->chosen, link),
+		.lossy = l->loss.lossy,
+		.loss_percent = (uint8_t)cn_knet_loss_percent(&l->loss, CN_KNET_LOSS_HISTORY),
+		.up_count = l->up_count,
+		.down_count = l->down_count,
+		.rtt_us = in_us(l->mean_ns),
+		.rtt_min_us = l->n_samples != 0 ? in_us(l->mean_min_ns) : UINT32_MAX,
+		.rtt_max_us = in_us(l->mean_max_ns),
+		.rtt_samples = l->n_samples};
 }
 
 void cn_knet_linkstate_check(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf)

@@ -80,6 +80,10 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 /** A ping came: a link that is down may work now, so its own ping becomes due. @role owner */
 void cn_knet_linkstate_on_ping(struct cn_knet_linkstate *s, uint32_t link);
 
+/** The owner knows that a link has failed, so it is down without a timeout. @role owner */
+void cn_knet_linkstate_on_failure(
+	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link);
+
 /** The node says that its daemon has restarted. @role owner */
 void cn_knet_linkstate_on_restart(struct cn_knet_linkstate *s);
 
@@ -92,6 +96,10 @@ cn_ns cn_knet_linkstate_slack(uint32_t n_nodes);
 
 /** @return how long an answer may take on this link before it counts as late. @role owner */
 cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l);
+
+/** Fills in what it knows of a link, and zeroes the rest. @role owner */
+void cn_knet_linkstate_report(
+	const struct cn_knet_linkstate *s, uint32_t link, struct cn_link_status *ret);
 
 /** Asserts the invariants of the links and of the choice. @role owner */
 void cn_knet_linkstate_check(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf);

@@ -23,6 +23,7 @@
 #include "dataplane/transport/knet/replay.h"
 #include "dataplane/transport/knet/rollback.h"
 #include "dataplane/transport/knet/window.h"
+#include "dataplane/transport/link_reports.h"
 #include "dataplane/transport/loop.h"
 
 /** Most of one batch. The longest message fits, in fragments for the narrowest path, and so do
@@ -115,14 +116,6 @@ struct cn_knet_kept {
 	uint8_t bytes[CN_KNET_KEPT_LEN];
 };
 
-/** A triple buffer: each thread owns one report, and swaps it for the spare one. */
-struct cn_knet_reports {
-	uint32_t writing; /**< the owner's */
-	uint32_t reading; /**< the control thread's */
-	uint32_t spare;   /**< atomic */
-	struct cn_links_report buffer[3];
-};
-
 struct cn_knet {
 	uint32_t me;
 	uint32_t netmtu;
@@ -163,7 +156,7 @@ struct cn_knet {
 	uint8_t single[CN_FRAME_MAX +
 		       CN_CRYPTO_OVERHEAD_MAX]; /**< a datagram that is sent at once */
 	struct cn_knet_reassembly reassembly;
-	struct cn_knet_reports reports;
+	struct cn_link_reports reports;
 };
 
 /** @return the node with that id; NULL: it is not configured, or is this one. @role owner */

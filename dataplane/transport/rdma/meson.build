@@ -11,6 +11,8 @@ if dep_verbs.found()
     'rdma_bundle.c',
     'rdma_cm.c',
     'rdma_depth.c',
+    'rdma_dual.c',
+    'rdma_dual_tx.c',
     'rdma_group.c',
     'rdma_hello.c',
     'rdma_link.c',
@@ -22,6 +24,7 @@ if dep_verbs.found()
     'rdma_qp.c',
     'rdma_repair.c',
     'rdma_report.c',
+    'rdma_routes.c',
     'rdma_rq.c',
     'rdma_rx.c',
     'rdma_seal.c',
@@ -31,7 +34,7 @@ if dep_verbs.found()
     'rdma_tx.c',
     'verbs.c',
     include_directories: root_inc,
-    dependencies: [dep_rings, dep_crypto, dep_socket, dep_verbs, dep_threads])
+    dependencies: [dep_rings, dep_knet, dep_socket, dep_verbs, dep_threads])
   optional_transports += {'rdma': declare_dependency(link_with: rdma_lib,
-    dependencies: [dep_rings, dep_crypto, dep_socket, dep_verbs, dep_threads])}
+    dependencies: [dep_rings, dep_knet, dep_socket, dep_verbs, dep_threads])}
 endif

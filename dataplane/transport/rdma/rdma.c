@@ -7,6 +7,7 @@
 #include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
+#include "dataplane/transport/rdma/rdma_dual.h"
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
@@ -40,16 +41,22 @@ void cn_rdma_open_verbs(const struct cn_verbs *v)
 	verbs = v;
 }
 
+int cn_rdma_open_port(const struct cn_transport_conf *conf, struct cn_rdma_port **ret, char *errbuf,
+	uint32_t errlen)
+{
+	return cn_rdma_port_open(verbs, conf, ret, errbuf, errlen);
+}
+
 static int rdma_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
 	struct cn_rdma_port *p;
-	int rc = cn_rdma_port_open(verbs, conf, &p, errbuf, errlen);
+	int rc = cn_rdma_open_port(conf, &p, errbuf, errlen);
 
 	if (rc != 0) {
 		return rc;
 	}
-	rc = cn_rdma_mem_open(p, pool, errbuf, errlen);
+	rc = cn_rdma_mem_open(&p, 1, pool, errbuf, errlen);
 	if (rc != 0) {
 		cn_rdma_port_close(p);
 		return rc;
@@ -87,12 +94,12 @@ static void rdma_close(struct cn_transport *t)
 /** Everything but the connections. */
 static int open_parts(struct cn_transport *t, char *errbuf, uint32_t errlen)
 {
-	int rc = cn_rdma_port_queues(t->port, errbuf, errlen);
+	int rc = t->shut ? 0 : cn_rdma_port_queues(t->port, errbuf, errlen);
 
 	if (rc != 0) {
 		return rc;
 	}
-	if (t->port->ud != NULL) {
+	if (!t->port->iwarp) {
 		rc = cn_rdma_sq_init(
 			&t->ud, t->port->ud, 0, t->port->ud_depth, t->port->inline_max);
 	}
@@ -107,7 +114,7 @@ static int open_parts(struct cn_transport *t, char *errbuf, uint32_t errlen)
 		return rc;
 	}
 	cn_rdma_link_port(t);
-	if (t->srq_posted == 0 && t->port->srq_depth != 0) {
+	if (!t->shut && t->srq_posted == 0 && t->port->srq_depth != 0) {
 		(void)snprintf(errbuf, errlen, "cannot post receive buffers to the device");
 		return -EIO;
 	}
@@ -127,13 +134,13 @@ static int set_first_peers(
 	return rc;
 }
 
-static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport **ret, char *errbuf,
-	uint32_t errlen)
+int cn_rdma_open_rail(const struct cn_transport_conf *conf, struct cn_rdma_port **port,
+	struct cn_rdma_dual *dual, struct cn_transport **ret, char *errbuf, uint32_t errlen)
 {
 	struct cn_transport *t = calloc(1, sizeof *t);
 	int rc;
 
-	cn_assert(conf->size == sizeof *conf && opened != NULL);
+	cn_assert(conf->size == sizeof *conf && *port != NULL);
 	if (t == NULL) {
 		(void)snprintf(errbuf, errlen, "out of memory");
 		return -ENOMEM;
@@ -141,18 +148,24 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 	t->conf = *conf;
 	t->conf.peers = NULL;
 	t->conf.rdma = NULL;
-	t->port = opened;
-	opened = NULL;
+	t->port = *port;
+	*port = NULL;
+	t->mem = t->port->mem;
+	t->dual = dual;
+	t->shut = t->port->ctx == NULL;
+	t->failed = t->shut;
+	(void)snprintf(t->device, sizeof t->device, "%s",
+		t->shut ? "unknown" : t->port->ctx->device->name);
 	t->up = t->port->active;
 	cn_rdma_auth_init(t);
 	rc = open_parts(t, errbuf, errlen);
 	if (rc == 0) {
 		rc = set_first_peers(t, conf, errbuf, errlen);
 	}
-	if (rc == 0 && t->port->window < t->port->conf.window) {
+	if (rc == 0 && !t->shut && t->port->window < t->port->conf.window) {
 		(void)snprintf(errbuf, errlen,
-			"the queues of %s limit the window to %u frames instead of %u",
-			t->port->ctx->device->name, t->port->window, t->port->conf.window);
+			"the queues of %s limit the window to %u frames instead of %u", t->device,
+			t->port->window, t->port->conf.window);
 	}
 	if (rc == 0) {
 		cn_rdma_cm_init(t, conf->peers, conf->n_peers);
@@ -169,6 +182,12 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 	}
 	*ret = t;
 	return 0;
+}
+
+static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport **ret, char *errbuf,
+	uint32_t errlen)
+{
+	return cn_rdma_open_rail(conf, &opened, NULL, ret, errbuf, errlen);
 }
 
 static void rdma_caps(const struct cn_transport *t, struct cn_transport_caps *ret)
@@ -219,7 +238,7 @@ static void doubt_group(struct cn_transport *t)
 
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		struct cn_rdma_peer *p = &t->peer[i];
-		bool awaited = joined && p->link != NULL;
+		bool awaited = joined && p->link != NULL && !p->standby;
 		if (awaited && p->awaited && !p->unheard) {
 			p->unheard = true;
 			t->untold = true;
@@ -311,6 +330,7 @@ static bool rdma_next_log(struct cn_transport *t, char *ret, uint32_t cap)
 
 static const struct cn_transport_ops ops = {
 	.name = "rdma",
+	.dual = &cn_rdma_dual_ops,
 	.memory = rdma_memory,
 	.open = rdma_open,
 	.close = rdma_close,

@@ -4,6 +4,7 @@
  * rdma_mem.c owns the buffers, rdma_port.c opens the device, rdma_depth.c sizes its queues,
  * rdma_sq.c and rdma_rq.c post, rdma_tx.c and rdma_rx.c move frames, rdma_cm.c makes connections,
  * rdma_thread.c runs it. rdma_bulk.h describes the second connection, for direct datagrams.
+ * rdma_dual.h joins two such transports for a node with two links.
  *
  * Threads. The poll thread (role data) posts and polls. All that can block or allocate
  * (connections, queue pairs, address handles, events of the device) belongs to the connection
@@ -101,7 +102,10 @@ struct cn_rdma_port {
 	uint32_t cq_depth;
 	uint32_t n_qps; /**< of connections */
 	uint32_t inline_max;
-	struct cn_rdma_mem mem;
+	struct cn_rdma_mem *mem;
+	uint32_t lkey; /**< of `mem` on this device */
+	uint32_t rail; /**< its link's number */
+	struct cn_rdma_bulk_mem bulk;
 	uint32_t n_ah; /**< slots in use */
 	struct cn_rdma_ah ah[CN_RDMA_AHS];
 };
@@ -173,6 +177,8 @@ struct cn_rdma_cm {
 struct cn_transport {
 	struct cn_transport_conf conf; /**< without the list of peers */
 	struct cn_rdma_port *port;
+	struct cn_rdma_mem *mem;   /**< the port's */
+	struct cn_rdma_dual *dual; /**< of which it is a rail; NULL: the node has one link */
 	struct cn_transport_stats stats;
 	struct cn_rdma_stats rdma;
 	bool up;     /**< the port is */
@@ -211,8 +217,9 @@ struct cn_transport {
 	uint32_t overhead;           /**< of a sealed message then [bytes] */
 	bool auth_required;          /**< it accepted only sealed messages then; atomic */
 	struct cn_rdma_sealer sealer;
-	uint32_t stats_at; /**< place of the first counter on the statistics page */
-	uint32_t shown_n;  /**< places for peers there */
+	char device[IBV_SYSFS_NAME_MAX]; /**< its name at the start */
+	uint32_t stats_at;               /**< place of the first counter on the statistics page */
+	uint32_t shown_n;                /**< places for peers there */
 
 	struct cn_rdma_notes to_data;
 	struct cn_rdma_notes to_cm;

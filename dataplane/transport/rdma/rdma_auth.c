@@ -191,14 +191,18 @@ enum cn_rdma_form cn_rdma_auth_group_form(const struct cn_transport *t)
 	return CN_RDMA_GCM;
 }
 
+void cn_rdma_auth_publish_peer(struct cn_transport *t, uint32_t idx, const struct cn_rdma_peer *p)
+{
+	enum cn_gcm_state state = cn_gcm_state_of(&t->sealer.sessions, &p->sessions);
+
+	cn_gcm_publish(t->keys->shared, idx, p->node,
+		p->link == NULL && state != CN_GCM_OFF ? CN_GCM_PENDING : state);
+}
+
 void cn_rdma_auth_publish(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < t->n_peers; i++) {
-		const struct cn_rdma_peer *p = &t->peer[i];
-		enum cn_gcm_state state = cn_gcm_state_of(&t->sealer.sessions, &p->sessions);
-
-		cn_gcm_publish(t->keys->shared, i, p->node,
-			p->link == NULL && state != CN_GCM_OFF ? CN_GCM_PENDING : state);
+		cn_rdma_auth_publish_peer(t, i, &t->peer[i]);
 	}
 	cn_gcm_publish(t->keys->shared, t->n_peers, 0, CN_GCM_OFF);
 }

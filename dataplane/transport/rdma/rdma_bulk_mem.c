@@ -37,7 +37,7 @@ static void carve(struct cn_arena *a, struct cn_rdma_buf *b, uint32_t n, uint32_
 
 void cn_rdma_bulk_mem_allocate(struct cn_rdma_port *p)
 {
-	struct cn_rdma_bulk_mem *m = &p->mem.bulk;
+	struct cn_rdma_bulk_mem *m = &p->bulk;
 	size_t size = (size_t)CN_RDMA_BLOCKS * CN_RDMA_BLOCK +
 		      (size_t)CN_RDMA_BULK_RECEIVES * CN_RDMA_BUNDLE_MAX;
 
@@ -53,7 +53,7 @@ void cn_rdma_bulk_mem_allocate(struct cn_rdma_port *p)
 static const char *try_open(struct cn_rdma_port *p)
 {
 	struct ibv_srq_init_attr a = {.attr = {.max_wr = CN_RDMA_BULK_RECEIVES, .max_sge = 1}};
-	struct cn_rdma_bulk_mem *m = &p->mem.bulk;
+	struct cn_rdma_bulk_mem *m = &p->bulk;
 
 	if (device_lack(p) != NULL) {
 		return device_lack(p);
@@ -128,7 +128,7 @@ uint32_t cn_rdma_bulk_mem_free_blocks(const struct cn_rdma_bulk_mem *m)
 
 void cn_rdma_bulk_mem_refill(struct cn_transport *t)
 {
-	struct cn_rdma_bulk_mem *m = &t->port->mem.bulk;
+	struct cn_rdma_bulk_mem *m = &t->port->bulk;
 
 	while (t->face.bulk && m->idle != 0) {
 		struct cn_rdma_buf *b = &m->receive[__builtin_ctzll(m->idle)];

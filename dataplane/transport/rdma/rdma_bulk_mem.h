@@ -40,4 +40,10 @@ static inline void cn_rdma_bulk_mem_release(struct cn_rdma_bulk_mem *m, struct c
 	}
 }
 
+/** @return the memory that a receive buffer belongs to. @role data */
+static inline struct cn_rdma_bulk_mem *cn_rdma_bulk_mem_of(struct cn_rdma_buf *b)
+{
+	return CN_CONTAINER_OF(b - b->frame.idx, struct cn_rdma_bulk_mem, receive[0]);
+}
+
 #endif

@@ -66,7 +66,7 @@ bool cn_rdma_bundle_is_idle(const struct cn_rdma_link *bulk)
 static enum cn_rdma_bundling room(
 	struct cn_transport *t, const struct cn_rdma_link *l, uint32_t len)
 {
-	struct cn_rdma_bulk_mem *m = &t->port->mem.bulk;
+	struct cn_rdma_bulk_mem *m = &t->port->bulk;
 	const struct cn_rdma_link *bulk = cn_rdma_bulk_of(l);
 	const struct cn_rdma_buf *block;
 	uint32_t held;
@@ -134,7 +134,7 @@ static void post(struct cn_transport *t, struct bundle *u)
 		uint32_t before = q->head;
 		struct ibv_send_wr *wr = cn_rdma_sq_add(t, q, u->frame, 0);
 
-		wr->sg_list->lkey = t->port->mem.bulk.lkey;
+		wr->sg_list->lkey = t->port->bulk.lkey;
 		cn_rdma_sq_post(t, q);
 		if (q->head != before) {
 			t->rdma.tx_bundles++;
@@ -154,10 +154,10 @@ static void post(struct cn_transport *t, struct bundle *u)
 static void build_and_post(struct cn_transport *t, struct bundle *u, const struct cn_burst *b,
 	uint32_t len, enum cn_rdma_form form)
 {
-	struct cn_rdma_buf *block = cn_rdma_bulk_mem_block(&t->port->mem.bulk, len);
+	struct cn_rdma_buf *block = cn_rdma_bulk_mem_block(&t->port->bulk, len);
 
 	u->frame = &block->frame;
-	u->frame->data = cn_rdma_bulk_mem_claim(&t->port->mem.bulk, block, len);
+	u->frame->data = cn_rdma_bulk_mem_claim(&t->port->bulk, block, len);
 	u->frame->len = 0;
 	u->n_frames = 0;
 	u->frame_bytes = 0;
@@ -241,7 +241,7 @@ static bool open_message(struct cn_transport *t, uint32_t from, struct cn_crypto
 static struct cn_frame *lend(
 	struct cn_transport *t, struct cn_rdma_buf *bundle, struct cn_crypto_buf buf)
 {
-	struct cn_rdma_buf *b = cn_rdma_mem_take(&t->port->mem);
+	struct cn_rdma_buf *b = cn_rdma_mem_take(t->mem);
 	struct cn_frame *f = b != NULL ? cn_rdma_rx_frame(t, b, buf) : NULL;
 
 	t->stats.rx_drop_nobuf += b == NULL;
@@ -256,7 +256,7 @@ static struct cn_frame *lend(
 bool cn_rdma_bundle_receive(struct cn_transport *t, const struct ibv_wc *wc, struct cn_frame **ret,
 	uint32_t max, uint32_t *ret_n)
 {
-	struct cn_rdma_bulk_mem *m = &t->port->mem.bulk;
+	struct cn_rdma_bulk_mem *m = &t->port->bulk;
 	struct cn_rdma_buf *b = &m->receive[wc->wr_id % CN_RDMA_BULK_RECEIVES];
 	const struct cn_rdma_link *bulk = cn_rdma_link_by_qpn(t, wc->qp_num);
 	struct cn_frame *rest = &b->frame;

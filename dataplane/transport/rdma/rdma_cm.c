@@ -688,6 +688,7 @@ void cn_rdma_cm_init(struct cn_transport *t, const struct cn_peer *peers, uint32
 	m->me = t->conf.me;
 	m->next_serial = 1;
 	m->port_up = t->port->active;
+	m->repair = t->shut ? CN_RDMA_SHUT : CN_RDMA_WORKS;
 	(void)cn_socket_address(&t->conf.local, &m->local);      /* the port is bound to it */
 	(void)cn_socket_address(&t->conf.group, &m->group.addr); /* none: is not joined */
 	for (uint32_t i = 0; i < n; i++) {

@@ -6,7 +6,9 @@
 #ifndef CN_RDMA_CONF_H
 #define CN_RDMA_CONF_H
 
+#include "dataplane/transport/address.h"
 #include "rings/arena/hugepages.h"
+#include "rings/base/time.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,7 +20,7 @@ enum cn_rdma_data {
 	CN_RDMA_DATA_RC         /**< to each node by its own connection */
 };
 
-/** The port. Strings outlive the transport. */
+/** The ports; `device`, `port` and `gid_index` are about link 0. Strings outlive the transport. */
 struct cn_rdma_conf {
 	const char *device; /**< as rxe0 or mlx5_0; NULL: the one that has the address */
 	uint8_t port;       /**< physical port, from 1; 0: the one that has the address */
@@ -35,7 +37,10 @@ struct cn_rdma_conf {
 	bool watched;                  /**< a watcher is started to report this node's crash */
 	bool stepped; /**< no thread for connections: the caller steps them (tests) */
 	enum cn_hugepages_want hugepages;
-	uint32_t window; /**< frames of a ring that are to be in flight at a time */
+	uint32_t window;             /**< frames of a ring that are to be in flight at a time */
+	struct cn_addr second_local; /**< own address on link 1; family NONE: there is one link */
+	struct cn_addr second_group;
+	const cn_ns *clock; /**< the time for pings (tests); NULL: the system's */
 };
 
 #endif

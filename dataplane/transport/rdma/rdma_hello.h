@@ -17,6 +17,8 @@
 /** The sender's disconnect is no evidence of its end, which its watcher reports. Releases up to
  * 0.6.0 lack this flag. */
 #define CN_RDMA_HELLO_WATCHED 8u
+/** The sender has two links, and answers pings (rdma_routes.h). */
+#define CN_RDMA_HELLO_PINGS 16u
 /** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
 #define CN_RDMA_HELLO_ELEM_MIN 1024u
 

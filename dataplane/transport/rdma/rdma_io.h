@@ -24,6 +24,9 @@ void cn_rdma_tx_group(struct cn_transport *t);
 /** Adds a word to a connection's batch. @return false: no room, or no buffer. @role data */
 CN_MUST_CHECK bool cn_rdma_tx_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
 
+/** Posts everything, and ends connections whose queue has failed. @role data */
+void cn_rdma_tx_flush(struct cn_transport *t);
+
 /** Makes a frame of received bytes. @return NULL: the pool is empty, and b is freed. @role data */
 struct cn_frame *cn_rdma_rx_frame(
 	struct cn_transport *t, struct cn_rdma_buf *b, struct cn_crypto_buf buf);

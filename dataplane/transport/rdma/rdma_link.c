@@ -10,6 +10,7 @@
 #include "dataplane/transport/rdma/rdma_bulk_mem.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "dataplane/transport/rdma/rdma_routes.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "rings/base/assert.h"
@@ -79,7 +80,7 @@ void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	for (struct cn_frame *f = l->first; f != NULL;) {
 		struct cn_frame *next = f->next;
-		cn_rdma_mem_give(&t->port->mem, cn_rdma_mem_of(f));
+		cn_rdma_mem_give(t->mem, cn_rdma_mem_of(f));
 		f = next;
 	}
 	l->first = NULL;
@@ -107,6 +108,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 	}
 	if (used) {
 		p->link = NULL;
+		cn_rdma_routes_on_change(t);
 	}
 	if (l->bulk.link != NULL && cn_rdma_states_poll(l->bulk.link, CN_RDMA_LIFE_END)) {
 		stop(t, l->bulk.link);
@@ -213,6 +215,7 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 	p->ah = l->ah;
 	t->untold = true;
 	learn(t, p, l);
+	cn_rdma_routes_on_change(t);
 }
 
 static void take_up(struct cn_transport *t, struct cn_rdma_link *l)
@@ -271,6 +274,7 @@ static void take_port(struct cn_transport *t, bool up, bool failed)
 {
 	t->up = up;
 	t->failed = failed;
+	cn_rdma_routes_on_change(t);
 	for (uint32_t i = 0; i < t->n_peers && !up && !t->conf.detector; i++) {
 		if (t->peer[i].link != NULL) {
 			suspect(t, t->peer[i].node);
@@ -310,14 +314,16 @@ void cn_rdma_link_port(struct cn_transport *t)
 		.rq_depth = p->rq_depth,
 		.gid = p->gid};
 	settle_datagram(t);
-	cn_rdma_rq_refill(t);
-	cn_rdma_bulk_mem_refill(t);
+	if (!t->shut) {
+		cn_rdma_rq_refill(t);
+		cn_rdma_bulk_mem_refill(t);
+	}
 }
 
 static void take_opened(struct cn_transport *t)
 {
 	cn_rdma_rq_reclaim(t);
-	cn_rdma_bulk_mem_reclaim(&t->port->mem.bulk);
+	cn_rdma_bulk_mem_reclaim(&t->port->bulk);
 	if (t->ud.held != NULL) {
 		cn_rdma_sq_drop(t, &t->ud);
 		t->ud.qp = t->port->ud;

@@ -21,6 +21,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
@@ -38,7 +39,7 @@ static void source_give(void *env, struct cn_frame *f)
 
 	if (b->queue == CN_RDMA_RQ_LENT) {
 		b->queue = CN_RDMA_RQ_NONE;
-		cn_rdma_bulk_mem_release(&m->bulk, f->priv);
+		cn_rdma_bulk_mem_release(cn_rdma_bulk_mem_of(f->priv), f->priv);
 	}
 	cn_rdma_mem_give(m, b);
 }
@@ -96,25 +97,46 @@ static void lay_out(struct cn_rdma_mem *m, uint8_t *bytes, size_t stride)
 	m->n_free = m->n;
 }
 
-int cn_rdma_mem_open(
-	struct cn_rdma_port *port, struct cn_pool_conf *pool, char *errbuf, uint32_t errlen)
+/** Sets the number and the layout of the buffers, and gives each port its share. */
+static void plan(struct cn_rdma_mem *m, struct cn_rdma_port *const *ports, uint32_t n,
+	struct cn_pool_conf *pool)
 {
-	struct cn_rdma_mem *m = &port->mem;
+	bool multicast = ports[0]->multicast;
+	bool shared = false;
+
+	m->n = pool->n + CN_RDMA_COPIES;
+	for (uint32_t i = 0; i < n; i++) {
+		struct cn_rdma_port *p = ports[i];
+
+		pool->elem_size = CN_MAX(pool->elem_size, CN_ALIGN_UP(p->mtu + 64u, CN_CACHE_LINE));
+		m->n += p->srq_depth + p->rq_buffers + CN_RDMA_REFILL + p->ud_depth + p->sq_depth;
+		shared = shared || p->shared;
+		p->mem = m;
+		p->rail = m->n_ports++;
+	}
+	m->source = (struct cn_pool_source){.take = source_take, .give = source_give, .env = m};
+	m->elem_size = pool->elem_size;
+	m->ud_lead = multicast || !shared ? CN_RDMA_GRH : 0;
+	m->rc_lead = multicast && shared ? CN_RDMA_GRH : 0;
+}
+
+int cn_rdma_mem_open(struct cn_rdma_port *const *ports, uint32_t n, struct cn_pool_conf *pool,
+	char *errbuf, uint32_t errlen)
+{
+	struct cn_rdma_mem *m = calloc(1, sizeof *m);
 	size_t stride;
 	size_t size;
 	int rc;
 
-	pool->elem_size = CN_MAX(pool->elem_size, CN_ALIGN_UP(port->mtu + 64u, CN_CACHE_LINE));
-	*m = (struct cn_rdma_mem){.source = {.take = source_take, .give = source_give, .env = m},
-		.elem_size = pool->elem_size,
-		.ud_lead = port->multicast || !port->shared ? CN_RDMA_GRH : 0,
-		.rc_lead = port->multicast && port->shared ? CN_RDMA_GRH : 0,
-		.n = pool->n + port->srq_depth + port->rq_buffers + CN_RDMA_REFILL +
-		     CN_RDMA_COPIES + port->ud_depth + port->sq_depth};
+	if (m == NULL) {
+		(void)snprintf(errbuf, errlen, "out of memory");
+		return -ENOMEM;
+	}
+	plan(m, ports, n, pool);
 	stride = CN_RDMA_HEAD + CN_ALIGN_UP(m->elem_size, CN_CACHE_LINE);
 	size = m->n * (stride + sizeof m->buf[0] + sizeof m->free[0]) + CN_RDMA_HEAD +
 	       4 * CN_CACHE_LINE;
-	rc = cn_arena_open(size, port->conf.hugepages, &m->arena);
+	rc = cn_arena_open(size, ports[0]->conf.hugepages, &m->arena);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "memory for %u frames: %s", m->n,
 			rc == -ENOTSUP ? "ipc.hugepages is yes, and too few hugepages are free"
@@ -124,13 +146,15 @@ int cn_rdma_mem_open(
 	m->buf = cn_arena_carve(m->arena, m->n * sizeof m->buf[0], CN_CACHE_LINE);
 	m->free = cn_arena_carve(m->arena, m->n * sizeof m->free[0], CN_CACHE_LINE);
 	lay_out(m, cn_arena_carve(m->arena, m->n * stride + CN_RDMA_HEAD, CN_CACHE_LINE), stride);
-	rc = cn_rdma_mem_register(port);
-	if (rc != 0) {
-		say_refused(-rc, cn_arena_size(m->arena), errbuf, errlen);
-		cn_rdma_mem_close(port);
-		return rc;
+	for (uint32_t i = 0; i < n; i++) {
+		rc = ports[i]->pd != NULL ? cn_rdma_mem_register(ports[i]) : 0;
+		if (rc != 0) {
+			/* The kernel counts each registration against the limit. */
+			say_refused(-rc, n * cn_arena_size(m->arena), errbuf, errlen);
+			return rc;
+		}
+		cn_rdma_bulk_mem_allocate(ports[i]);
 	}
-	cn_rdma_bulk_mem_allocate(port);
 	pool->source = &m->source;
 	return 0;
 }
@@ -148,22 +172,19 @@ struct ibv_mr *cn_rdma_mem_region(struct cn_rdma_port *port, const struct cn_are
 
 int cn_rdma_mem_register(struct cn_rdma_port *port)
 {
-	struct cn_rdma_mem *m = &port->mem;
-
-	port->mr = cn_rdma_mem_region(port, m->arena);
+	port->mr = cn_rdma_mem_region(port, port->mem->arena);
 	if (port->mr == NULL) {
 		return -cn_verbs_error();
 	}
-	m->lkey = port->mr->lkey;
+	port->lkey = port->mr->lkey;
 	return 0;
 }
 
 void cn_rdma_mem_close(struct cn_rdma_port *port)
 {
-	if (port->mr != NULL) {
-		(void)port->v->mr_close(port->mr); /* nothing uses it any more */
-		port->mr = NULL;
+	if (port->mem != NULL && --port->mem->n_ports == 0) {
+		cn_arena_close(port->mem->arena);
+		free(port->mem);
 	}
-	cn_arena_close(port->mem.arena);
-	port->mem.arena = NULL;
+	port->mem = NULL;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Buffers of the RDMA transport: one piece of memory, registered once. The data plane's frames lie
- * in it, so a message is received, kept in the window and sent from the same place.
+ * Buffers of the RDMA transport: one piece of memory, registered with each port. The data plane's
+ * frames lie in it, so a message is received, kept in the window and sent from the same place.
  */
 #ifndef CN_RDMA_MEM_H
 #define CN_RDMA_MEM_H
@@ -12,20 +12,20 @@
 /**
  * Allocates the memory and registers it; see the formula in rdma_mem.c.
  *
- * @param port opened, with its depths
+ * @param ports [n] by link, with their depths; they share it. To be closed on failure
  * @param pool wanted pool of frames; its source is set, and elem_size raised to what a packet needs
  * @param errbuf [errlen] what is wrong, on failure
  * @return 0; -errno
  * @role control, before the poll core runs
  */
-CN_MUST_CHECK int cn_rdma_mem_open(
-	struct cn_rdma_port *port, struct cn_pool_conf *pool, char *errbuf, uint32_t errlen);
+CN_MUST_CHECK int cn_rdma_mem_open(struct cn_rdma_port *const *ports, uint32_t n,
+	struct cn_pool_conf *pool, char *errbuf, uint32_t errlen);
 /** Registers memory, with relaxed ordering unless the device refuses that. @return NULL: errno is
  * set. @role helper */
 struct ibv_mr *cn_rdma_mem_region(struct cn_rdma_port *port, const struct cn_arena *a);
 /** Lets the port's device reach the memory. @return 0; -errno. @role helper */
 CN_MUST_CHECK int cn_rdma_mem_register(struct cn_rdma_port *port);
-/** Gives it back; never opened is fine. @role control */
+/** A shut port lets go of it, and the last one frees it; never opened is fine. @role control */
 void cn_rdma_mem_close(struct cn_rdma_port *port);
 
 /** @return a buffer that nobody holds; NULL: none is left. @role data */

@@ -23,24 +23,26 @@ _Static_assert(sizeof(struct cn_rdma_cm_stats) == N_CM_STATS * sizeof(uint64_t),
 
 void cn_rdma_page_names(struct cn_transport *t, struct cn_stats_page *p)
 {
+	bool is_first = t->port->rail == 0;
+	const char *prefix = is_first ? "rdma." : "rdma.link1.";
 	char name[CN_STATS_NAME_MAX - sizeof "rdma."];
 
 	t->stats_at = p->n;
 	/* One behind the other, in the order of the tables. */
-#define NAME(name, help) (void)cn_stats_page_add(p, "rdma.", #name);
+#define NAME(name, help) (void)cn_stats_page_add(p, prefix, #name);
 	CN_RDMA_VALUES(NAME)
 	CN_RDMA_STATS(NAME)
 	CN_RDMA_CM_STATS(NAME)
 #undef NAME
 	cn_stats_page_gauges(p, t->stats_at, N_VALUES);
-	(void)snprintf(name, sizeof name, "device.%.36s", t->port->ctx->device->name);
-	(void)cn_stats_page_add(p, "rdma.", name);
-	t->shown_n = CN_MIN(t->n_peers + CN_RDMA_PEERS_SPARE, CN_RDMA_PEERS_SHOWN);
+	(void)snprintf(name, sizeof name, "device.%.*s", is_first ? 36 : 30, t->device);
+	(void)cn_stats_page_add(p, prefix, name);
+	t->shown_n = is_first ? CN_MIN(t->n_peers + CN_RDMA_PEERS_SPARE, CN_RDMA_PEERS_SHOWN) : 0;
 	for (uint32_t i = 0; i < t->shown_n; i++) {
 		(void)snprintf(name, sizeof name, "peer.%u.node", i);
-		(void)cn_stats_page_add(p, "rdma.", name);
+		(void)cn_stats_page_add(p, prefix, name);
 		(void)snprintf(name, sizeof name, "peer.%u.state", i);
-		(void)cn_stats_page_add(p, "rdma.", name);
+		(void)cn_stats_page_add(p, prefix, name);
 	}
 	cn_stats_page_gauges(p, p->n - 2 * t->shown_n - 1, 2 * t->shown_n + 1);
 }
@@ -98,8 +100,9 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 		t->up && t->group != NULL && port->multicast, t->n_peers, connected, bulk,
 		port->srq_depth, t->srq_posted, port->sq_depth,
 		__atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
-		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n, port->mem.n_free,
-		t->face.rq_depth, t->rq_posted, port->window, t->face.thread_domain, fallbacks};
+		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem->n,
+		port->mem->n_free, t->face.rq_depth, t->rq_posted, port->window,
+		t->face.thread_domain, fallbacks};
 	cn_stats_page_set(p, at, values, N_VALUES);
 	at += N_VALUES;
 	cn_stats_page_set(p, at, (const uint64_t *)&t->rdma, N_STATS);
@@ -111,5 +114,7 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 	at += N_CM_STATS;
 	cn_stats_page_set(p, at, &number, 1);
 	publish_peers(t, p, at + 1);
-	cn_rdma_auth_publish(t);
+	if (t->dual == NULL) {
+		cn_rdma_auth_publish(t);
+	}
 }

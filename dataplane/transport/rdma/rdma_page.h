@@ -2,7 +2,7 @@
 /*
  * The port's counters on the statistics page, as rdma.<name>; its number as rdma.device.<device>;
  * of peers, which a reload may change, rdma.peer.<place>.node and rdma.peer.<place>.state. A place
- * with node 0 is free.
+ * with node 0 is free. A second link has the same as rdma.link1.<name>, without the peers.
  */
 #ifndef CN_RDMA_PAGE_H
 #define CN_RDMA_PAGE_H

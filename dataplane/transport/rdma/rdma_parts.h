@@ -52,6 +52,8 @@
  */
 #define CN_RDMA_WORD_PIECES 0x00010000u /**< the next VALUE messages are one frame */
 #define CN_RDMA_WORD_GROUP  0x00020000u /**< how the sender hears its peer: enum cn_rdma_hears */
+#define CN_RDMA_WORD_PING   0x00050000u /**< only to a peer with CN_RDMA_HELLO_PINGS */
+#define CN_RDMA_WORD_PONG   0x00060000u /**< returns a ping's VALUE */
 #define CN_RDMA_WORD_VALUE  0x0000ffffu
 
 /** Whether a node hears another by multicast. */
@@ -66,6 +68,8 @@ enum cn_rdma_hears {
 
 /** Receive queues, as a buffer names them: none, the port's, and from here on by link slot. */
 enum { CN_RDMA_RQ_NONE, CN_RDMA_RQ_PORT, CN_RDMA_RQ_LINK };
+/** The second port's queues have numbers that are higher by this. */
+#define CN_RDMA_RQ_RAIL (CN_RDMA_RQ_LINK + CN_RDMA_LINKS)
 /** Instead of a queue: the frame's bytes are in the bundle's buffer that `priv` points to. */
 #define CN_RDMA_RQ_LENT UINT16_MAX
 
@@ -90,7 +94,7 @@ struct cn_rdma_bulk_mem {
 	struct cn_rdma_buf receive[CN_RDMA_BULK_RECEIVES];
 };
 
-/** Buffers that the device can reach. Role data's. */
+/** Buffers that the devices of all links can reach. Role data's. */
 struct cn_rdma_mem {
 	struct cn_pool_source source; /**< of the data plane's pool; env is this struct */
 	struct cn_arena *arena;
@@ -99,10 +103,9 @@ struct cn_rdma_mem {
 	uint32_t n;
 	uint32_t n_free;
 	uint32_t elem_size; /**< bytes of a frame's buffer */
-	uint32_t lkey;
-	uint32_t ud_lead; /**< the device writes a datagram so far ahead of frame.buf [bytes] */
-	uint32_t rc_lead; /**< and a connection's message */
-	struct cn_rdma_bulk_mem bulk;
+	uint32_t n_ports;   /**< that use it */
+	uint32_t ud_lead;   /**< the device writes a datagram so far ahead of frame.buf [bytes] */
+	uint32_t rc_lead;   /**< and a connection's message */
 };
 
 /** A send queue, its batch under construction, and what its work requests still read. */
@@ -149,6 +152,7 @@ struct cn_rdma_link {
 	uint32_t ud_qpn;          /**< its queue pair for datagrams */
 	uint32_t main_serial; /**< it is the bulk connection beside that one; 0: it is a main one */
 	bool takes_bulk;      /**< CN_RDMA_HELLO_BULK */
+	bool takes_pings;     /**< CN_RDMA_HELLO_PINGS */
 	bool candidate;       /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
 
 	/* The poll thread's. */
@@ -196,6 +200,7 @@ struct cn_rdma_peer {
 	bool known;                /**< the following are valid; they survive the connection */
 	bool in_group;
 	bool takes_bulk;
+	bool standby; /**< its frames take the other link */
 	bool awaited; /**< no datagram has come from it since the last check() */
 	bool unheard; /**< nor until the one after: it is to use the connection */
 	uint32_t mtu;

@@ -191,7 +191,7 @@ static uint32_t mtu_of(const struct cn_rdma_port *p, const struct ibv_port_attr 
 {
 	uint32_t mtu = 128u << a->active_mtu;
 
-	while (p->mem.arena != NULL && mtu > p->mem.elem_size) {
+	while (p->mem != NULL && mtu > p->mem->elem_size) {
 		mtu /= 2;
 	}
 	return mtu;
@@ -322,6 +322,37 @@ int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *
 	}
 	if (rc != 0) {
 		cn_rdma_port_close(p);
+		return rc;
+	}
+	*ret = p;
+	return 0;
+}
+
+int cn_rdma_port_plan(const struct cn_rdma_port *like, const struct cn_transport_conf *conf,
+	struct cn_rdma_port **ret, char *errbuf, uint32_t errlen)
+{
+	struct cn_rdma_port *p = malloc(sizeof *p);
+
+	cn_assert(like->mem == NULL && like->cq == NULL);
+	if (p == NULL) {
+		(void)snprintf(errbuf, errlen, "out of memory");
+		return -ENOMEM;
+	}
+	*p = *like;
+	p->conf = *conf->rdma;
+	p->listener = NULL;
+	p->ctx = NULL;
+	p->pd = NULL;
+	p->number = 0;
+	p->active = false;
+	p->gid = (union ibv_gid){0};
+	p->groups = p->groups && conf->group.family != CN_FAMILY_NONE;
+	p->multicast = p->multicast && p->groups;
+	p->channel = p->v->channel_open();
+	if (p->channel == NULL) {
+		int rc = no_manager(cn_verbs_error(), errbuf, errlen);
+
+		free(p);
 		return rc;
 	}
 	*ret = p;
@@ -536,8 +567,17 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local, uint32_t n_peers,
 	char *errbuf, uint32_t errlen)
 {
+	bool was_iwarp = p->iwarp;
 	int rc = find_device(p, local, errbuf, errlen);
 
+	if (rc == 0 && p->iwarp != was_iwarp) {
+		(void)snprintf(errbuf, errlen,
+			"the queues were planned for another kind of device than %s: restart the "
+			"daemon",
+			p->ctx->device->name);
+		rc = -ENOTSUP;
+	}
+	p->iwarp = was_iwarp;
 	if (rc == 0) {
 		p->pd = p->v->pd_open(p->ctx);
 		rc = p->pd != NULL ? cn_rdma_mem_register(p) : -cn_verbs_error();
@@ -562,8 +602,8 @@ void cn_rdma_port_close(struct cn_rdma_port *p)
 		return;
 	}
 	cn_rdma_port_shut(p);
-	cn_arena_close(p->mem.arena);
-	cn_arena_close(p->mem.bulk.arena);
+	cn_rdma_mem_close(p);
+	cn_arena_close(p->bulk.arena);
 	if (p->channel != NULL) {
 		p->v->channel_close(p->channel);
 	}

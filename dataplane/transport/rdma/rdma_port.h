@@ -22,6 +22,18 @@ CN_MUST_CHECK int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_tr
 	struct cn_rdma_port **ret, char *errbuf, uint32_t errlen);
 
 /**
+ * Makes a port that is shut, for a link whose device is not there yet. Its memory is needed now, so
+ * it takes its depths from the other link's port.
+ *
+ * @param like as cn_rdma_port_open() has left it
+ * @return as cn_rdma_port_open(), which also has the other parameters
+ * @role control, at start
+ */
+CN_MUST_CHECK int cn_rdma_port_plan(const struct cn_rdma_port *like,
+	const struct cn_transport_conf *conf, struct cn_rdma_port **ret, char *errbuf,
+	uint32_t errlen);
+
+/**
  * Makes its queues, once the memory is there.
  *
  * @param errbuf [errlen] what is wrong, on failure

@@ -24,6 +24,7 @@ static void tell(struct cn_rdma_cm *m, enum cn_rdma_note_kind kind, uint32_t a)
 
 static void try_later(struct cn_rdma_cm *m, cn_ns now)
 {
+	m->open_backoff = CN_MAX(m->open_backoff, BACKOFF_MIN);
 	m->open_at = now + m->open_backoff;
 	m->open_backoff = CN_MIN(2 * m->open_backoff, BACKOFF_MAX);
 }
@@ -33,7 +34,7 @@ void cn_rdma_repair_begin(struct cn_rdma_cm *m, cn_ns now)
 	if (m->repair != CN_RDMA_WORKS) {
 		return;
 	}
-	if (m->open_backoff == 0 || now - m->opened_at > SETTLED) {
+	if (now - m->opened_at > SETTLED) {
 		m->open_backoff = BACKOFF_MIN;
 	}
 	m->repair = CN_RDMA_ENDING;

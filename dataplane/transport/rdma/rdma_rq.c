@@ -8,9 +8,12 @@
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "rings/base/assert.h"
 
-static uint16_t queue_of(const struct cn_rdma_link *l)
+/** @param l NULL: the port's queue */
+static uint16_t queue_of(const struct cn_rdma_port *p, const struct cn_rdma_link *l)
 {
-	return (uint16_t)(CN_RDMA_RQ_LINK + l->sq.serial % CN_RDMA_LINKS);
+	return (uint16_t)(p->rail * CN_RDMA_RQ_RAIL +
+			  (l != NULL ? CN_RDMA_RQ_LINK + l->sq.serial % CN_RDMA_LINKS
+				     : CN_RDMA_RQ_PORT));
 }
 
 /**
@@ -22,8 +25,8 @@ static uint16_t queue_of(const struct cn_rdma_link *l)
 static uint32_t post(struct cn_transport *t, const struct cn_rdma_link *l, uint32_t n)
 {
 	const struct cn_rdma_port *p = t->port;
-	struct cn_rdma_mem *m = &t->port->mem;
-	const uint16_t queue = l != NULL ? queue_of(l) : CN_RDMA_RQ_PORT;
+	struct cn_rdma_mem *m = t->mem;
+	const uint16_t queue = queue_of(p, l);
 	const uint32_t lead = l != NULL ? m->rc_lead : m->ud_lead;
 	const uint32_t len = m->elem_size + (l != NULL ? 0 : CN_RDMA_GRH);
 	struct ibv_recv_wr wr[CN_RDMA_REFILL];
@@ -40,7 +43,7 @@ static uint32_t post(struct cn_transport *t, const struct cn_rdma_link *l, uint3
 
 		b->queue = queue;
 		sge[i] = (struct ibv_sge){
-			.addr = (uintptr_t)(b->frame.buf - lead), .length = len, .lkey = m->lkey};
+			.addr = (uintptr_t)(b->frame.buf - lead), .length = len, .lkey = p->lkey};
 		wr[i] = (struct ibv_recv_wr){.wr_id = (uint64_t)b->epoch << 32 | b->frame.idx,
 			.next = &wr[i + 1],
 			.sg_list = &sge[i],
@@ -107,16 +110,16 @@ struct cn_rdma_buf *cn_rdma_rq_complete(struct cn_transport *t, uint64_t wr_id)
 {
 	struct cn_rdma_buf *b;
 
-	cn_assert((uint32_t)wr_id < t->port->mem.n);
-	b = &t->port->mem.buf[(uint32_t)wr_id];
+	cn_assert((uint32_t)wr_id < t->mem->n);
+	b = &t->mem->buf[(uint32_t)wr_id];
 	if (b->epoch != wr_id >> 32) {
 		return NULL;
 	}
 	cn_assert(b->queue != CN_RDMA_RQ_NONE);
-	if (b->queue == CN_RDMA_RQ_PORT) {
+	if (b->queue == queue_of(t->port, NULL)) {
 		t->srq_posted--;
 	} else {
-		struct cn_rdma_link *l = t->link[b->queue - CN_RDMA_RQ_LINK];
+		struct cn_rdma_link *l = t->link[b->queue % CN_RDMA_RQ_RAIL - CN_RDMA_RQ_LINK];
 
 		l->rq_posted--;
 		t->rq_posted--;
@@ -127,29 +130,27 @@ struct cn_rdma_buf *cn_rdma_rq_complete(struct cn_transport *t, uint64_t wr_id)
 
 static void reclaim(struct cn_rdma_port *p, uint16_t queue)
 {
-	for (uint32_t i = 0; i < p->mem.n; i++) {
-		struct cn_rdma_buf *b = &p->mem.buf[i];
+	for (uint32_t i = 0; i < p->mem->n; i++) {
+		struct cn_rdma_buf *b = &p->mem->buf[i];
 
 		if (b->queue == queue) {
 			b->queue = CN_RDMA_RQ_NONE;
-			/* The shared queue ends with its completion queue: no completion is left.
-			 */
-			b->epoch = p->shared ? 0 : (uint8_t)(b->epoch + 1);
-			cn_rdma_mem_give(&p->mem, b);
+			b->epoch++;
+			cn_rdma_mem_give(p->mem, b);
 		}
 	}
 }
 
 void cn_rdma_rq_reclaim(struct cn_transport *t)
 {
-	reclaim(t->port, CN_RDMA_RQ_PORT);
+	reclaim(t->port, queue_of(t->port, NULL));
 	t->srq_posted = 0;
 }
 
 void cn_rdma_rq_reclaim_link(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	if (l->rq_posted != 0) {
-		reclaim(t->port, queue_of(l));
+		reclaim(t->port, queue_of(t->port, l));
 		t->rq_posted -= l->rq_posted;
 		l->rq_posted = 0;
 	}

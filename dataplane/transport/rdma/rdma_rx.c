@@ -14,6 +14,7 @@
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "dataplane/transport/rdma/rdma_routes.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
@@ -113,7 +114,7 @@ static bool adopt(struct cn_transport *t, struct cn_frame *f)
 	t->stats.rx_drop_nobuf++;
 	while (f != NULL) {
 		struct cn_frame *next = f->next;
-		cn_rdma_mem_give(&t->port->mem, cn_rdma_mem_of(f));
+		cn_rdma_mem_give(t->mem, cn_rdma_mem_of(f));
 		f = next;
 	}
 	return false;
@@ -206,13 +207,13 @@ static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct
 static struct cn_frame *take_datagram(
 	struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_buf *b)
 {
-	uint8_t *head = b->frame.buf - t->port->mem.ud_lead;
+	uint8_t *head = b->frame.buf - t->mem->ud_lead;
 	struct cn_crypto_buf buf = {head + CN_RDMA_GRH, wc->byte_len - CN_RDMA_GRH};
 	uint32_t from = (wc->wc_flags & IBV_WC_WITH_IMM) != 0 ? ntohl(wc->imm_data) : 0;
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, from);
 
 	t->rdma.rx_ud++;
-	if (wc->byte_len <= CN_RDMA_GRH || wc->byte_len > CN_RDMA_GRH + t->port->mem.elem_size) {
+	if (wc->byte_len <= CN_RDMA_GRH || wc->byte_len > CN_RDMA_GRH + t->mem->elem_size) {
 		t->rdma.rx_drop_short++;
 	} else if (from == t->conf.me) {
 		t->stats.rx_own++;
@@ -225,14 +226,14 @@ static struct cn_frame *take_datagram(
 		}
 		return cn_rdma_rx_frame(t, b, buf);
 	}
-	cn_rdma_mem_give(&t->port->mem, b);
+	cn_rdma_mem_give(t->mem, b);
 	return NULL;
 }
 
 /** Where the device has written a connection's message. */
 static uint8_t *message_in(const struct cn_transport *t, const struct cn_rdma_buf *b)
 {
-	return b->frame.buf - t->port->mem.rc_lead;
+	return b->frame.buf - t->mem->rc_lead;
 }
 
 /** Ends a connection that does not keep to the rules; what it has sent still is not read. */
@@ -240,7 +241,7 @@ static struct cn_frame *broken(
 	struct cn_transport *t, struct cn_rdma_link *l, struct cn_rdma_buf *b, uint64_t *count)
 {
 	(*count)++;
-	cn_rdma_mem_give(&t->port->mem, b);
+	cn_rdma_mem_give(t->mem, b);
 	l->broken = true;
 	cn_rdma_link_fail(t, l);
 	return NULL;
@@ -273,10 +274,10 @@ static struct cn_frame *take_word(
 			p->unheard = true;
 			t->untold = true;
 		}
-	} else if (!cn_rdma_bulk_take_word(t, l, word)) {
+	} else if (!cn_rdma_bulk_take_word(t, l, word) && !cn_rdma_routes_take_word(t, l, word)) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
-	cn_rdma_mem_give(&t->port->mem, b);
+	cn_rdma_mem_give(t->mem, b);
 	return NULL;
 }
 
@@ -347,7 +348,7 @@ static struct cn_frame *take_sealed(struct cn_transport *t, struct cn_rdma_link 
 		cn_rdma_auth_greeting(t, l, h, &buf);
 	}
 	if (h->content == CN_RDMA_GREETING || !is_expected(t, l, h, buf.len)) {
-		cn_rdma_mem_give(&t->port->mem, b);
+		cn_rdma_mem_give(t->mem, b);
 		return NULL;
 	}
 	if (h->content == CN_RDMA_WORD) {
@@ -373,17 +374,17 @@ static struct cn_frame *take_message(
 	t->rdma.rx_rc++;
 	if (l == NULL || l->broken) {
 		t->rdma.rx_drop_stale++;
-		cn_rdma_mem_give(&t->port->mem, b);
+		cn_rdma_mem_give(t->mem, b);
 		return NULL;
 	}
-	if (buf.len > CN_RDMA_GRH + t->port->mem.elem_size) {
+	if (buf.len > CN_RDMA_GRH + t->mem->elem_size) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
 	if (cn_rdma_auth_has_keys(t)) {
 		opened = cn_rdma_seal_open(t, l->node, &buf, &h);
 	}
 	if (opened == CN_RDMA_DROPPED) {
-		cn_rdma_mem_give(&t->port->mem, b);
+		cn_rdma_mem_give(t->mem, b);
 		return NULL;
 	}
 	if (buf.len == 0) {
@@ -439,8 +440,8 @@ static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc
 	struct cn_rdma_buf *b;
 
 	if (t->port->shared) {
-		cn_assert(wc->wr_id < t->port->mem.n && t->srq_posted != 0);
-		b = &t->port->mem.buf[wc->wr_id];
+		cn_assert((uint32_t)wc->wr_id < t->mem->n && t->srq_posted != 0);
+		b = &t->mem->buf[(uint32_t)wc->wr_id];
 		t->srq_posted--;
 	} else {
 		b = cn_rdma_rq_complete(t, wc->wr_id);
@@ -453,7 +454,7 @@ static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc
 		return wc->qp_num == t->port->ud_qpn ? take_datagram(t, wc, b)
 						     : take_message(t, wc, b);
 	}
-	cn_rdma_mem_give(&t->port->mem, b);
+	cn_rdma_mem_give(t->mem, b);
 	receive_failed(t, wc);
 	return NULL;
 }
@@ -515,7 +516,7 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	if (cn_rdma_rq_due(t)) {
 		cn_rdma_rq_refill(t);
 	}
-	if (!t->shut && t->port->mem.bulk.idle != 0) {
+	if (!t->shut && t->port->bulk.idle != 0) {
 		cn_rdma_bulk_mem_refill(t);
 	}
 	return n;

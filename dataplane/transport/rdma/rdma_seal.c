@@ -70,7 +70,7 @@ static struct cn_frame *seal_piece(struct cn_transport *t, const struct cn_rdma_
 	enum cn_rdma_form form, const struct cn_frame *f, uint32_t off, uint32_t len)
 {
 	struct cn_rdma_sealer *s = &t->sealer;
-	struct cn_rdma_buf *b = cn_rdma_mem_take(&t->port->mem);
+	struct cn_rdma_buf *b = cn_rdma_mem_take(t->mem);
 
 	if (b == NULL) {
 		t->rdma.tx_drop_nobuf++;
@@ -115,7 +115,7 @@ struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_fram
 	struct cn_rdma_header h, enum cn_rdma_form form, uint32_t max)
 {
 	struct cn_rdma_sealer *s = &t->sealer;
-	uint32_t room = CN_MIN(max, t->port->mem.elem_size) - cn_rdma_seal_overhead(t->keys);
+	uint32_t room = CN_MIN(max, t->mem->elem_size) - cn_rdma_seal_overhead(t->keys);
 	struct cn_frame *first = NULL;
 	struct cn_frame **link = &first;
 
@@ -152,7 +152,7 @@ void cn_rdma_seal_release(struct cn_transport *t)
 		struct cn_frame *m = s->taken;
 
 		s->taken = m->priv;
-		cn_rdma_mem_give(&t->port->mem, cn_rdma_mem_of(m));
+		cn_rdma_mem_give(t->mem, cn_rdma_mem_of(m));
 	}
 }
 

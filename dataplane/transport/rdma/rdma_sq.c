@@ -36,7 +36,7 @@ void cn_rdma_sq_fini(struct cn_rdma_sq *q)
 /** A copy where the device can reach it; its only holder is the work request. */
 static struct cn_rdma_buf *copy_of(struct cn_transport *t, const struct cn_frame *piece)
 {
-	struct cn_rdma_mem *m = &t->port->mem;
+	struct cn_rdma_mem *m = t->mem;
 	struct cn_rdma_buf *b = piece->len <= m->elem_size ? cn_rdma_mem_take(m) : NULL;
 
 	if (b == NULL) {
@@ -68,7 +68,7 @@ static void unpost(struct cn_transport *t, struct cn_rdma_sq *q, uint32_t n)
 	for (uint32_t i = 0; i < n; i++) {
 		struct cn_rdma_buf **b = &q->held[--q->head & (q->cap - 1)];
 		if (*b != NULL) {
-			cn_rdma_mem_release(&t->port->mem, *b);
+			cn_rdma_mem_release(t->mem, *b);
 			*b = NULL;
 		}
 	}
@@ -126,7 +126,7 @@ struct ibv_send_wr *cn_rdma_sq_add(
 		}
 		data = b->frame.data;
 		cn_rdma_mem_hold(b);
-		cn_rdma_mem_give(&t->port->mem, b);
+		cn_rdma_mem_give(t->mem, b);
 	}
 	if (q->n == CN_RDMA_BATCH) {
 		cn_rdma_sq_post(t, q);
@@ -142,7 +142,7 @@ struct ibv_send_wr *cn_rdma_sq_add(
 	q->silent++;
 	t->rdma.tx_inline += is_inline;
 	q->sge[i] = (struct ibv_sge){
-		.addr = (uintptr_t)data, .length = piece->len, .lkey = t->port->mem.lkey};
+		.addr = (uintptr_t)data, .length = piece->len, .lkey = t->port->lkey};
 	q->wr[i] =
 		(struct ibv_send_wr){.wr_id = CN_RDMA_WR_SEND | (uint64_t)q->serial << 32 | q->head,
 			.sg_list = &q->sge[i],
@@ -202,7 +202,7 @@ bool cn_rdma_sq_done(struct cn_transport *t, struct cn_rdma_sq *q, uint32_t head
 	for (; q->tail != head; q->tail++) {
 		struct cn_rdma_buf **b = &q->held[q->tail & (q->cap - 1)];
 		if (*b != NULL) {
-			cn_rdma_mem_release(&t->port->mem, *b);
+			cn_rdma_mem_release(t->mem, *b);
 			*b = NULL;
 		}
 	}

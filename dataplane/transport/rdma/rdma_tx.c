@@ -223,8 +223,7 @@ static void send_connected(struct cn_transport *t, struct outgoing *o, struct cn
 	}
 }
 
-/** Posts everything, and ends connections whose queue has failed. */
-static void flush(struct cn_transport *t)
+void cn_rdma_tx_flush(struct cn_transport *t)
 {
 	cn_rdma_sq_flush(t);
 	if (t->sealer.taken != NULL) {
@@ -256,7 +255,7 @@ bool cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *d
 {
 	bool sent = send_sealed(t, l, CN_RDMA_GREETING, data, len);
 
-	flush(t);
+	cn_rdma_tx_flush(t);
 	return sent;
 }
 
@@ -296,7 +295,7 @@ void cn_rdma_tx_group(struct cn_transport *t)
 			t->untold = true; /* later, then */
 		}
 	}
-	flush(t);
+	cn_rdma_tx_flush(t);
 }
 
 /* Frames. */
@@ -349,7 +348,7 @@ static bool send_all(struct cn_transport *t, struct cn_frame *f)
 	}
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		struct cn_rdma_peer *p = &t->peer[i];
-		if (group && (!p->known || (p->in_group && t->port->multicast))) {
+		if ((group && (!p->known || (p->in_group && t->port->multicast))) || p->standby) {
 			continue;
 		}
 		if (!send_to(t, &o, p)) {
@@ -381,7 +380,7 @@ void cn_rdma_tx_token(struct cn_transport *t)
 	} else if (!send_to(t, &(struct outgoing){.frame = &f, .to = k->to}, p)) {
 		t->rdma.tx_drop_full++;
 	}
-	flush(t);
+	cn_rdma_tx_flush(t);
 }
 
 /**
@@ -452,7 +451,7 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 		at++;
 	}
 	t->stats.tx_again += at < n;
-	flush(t);
+	cn_rdma_tx_flush(t);
 	return at;
 }
 
@@ -497,7 +496,8 @@ static bool others_wait(struct cn_transport *t, const struct cn_rdma_peer *full)
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
 		const struct cn_rdma_link *bulk;
 
-		if (p == full || p->link == NULL || p->link->bulk.state == CN_RDMA_BULK_NONE) {
+		if (p == full || p->standby || p->link == NULL ||
+			p->link->bulk.state == CN_RDMA_BULK_NONE) {
 			continue;
 		}
 		bulk = cn_rdma_bulk_of(p->link);
@@ -608,6 +608,6 @@ uint32_t cn_rdma_tx_direct(struct cn_transport *t, const struct cn_burst *b)
 			}
 		}
 	}
-	flush(t);
+	cn_rdma_tx_flush(t);
 	return (uint32_t)(t->stats.tx_frames - before);
 }

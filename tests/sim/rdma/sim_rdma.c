@@ -199,11 +199,11 @@ static uint32_t posted_to(uint32_t host, const struct ibv_srq *srq)
 static void check_buffers(uint32_t host)
 {
 	const struct cn_rdma_port *p = bed[host].t->port;
-	uint32_t n = p->mem.n_free + posted_to(host, p->srq);
+	uint32_t n = p->mem->n_free + posted_to(host, p->srq);
 
-	if (n != p->mem.n) {
+	if (n != p->mem->n) {
 		cn_check_fail(&w->check, "U3", CN_TRACE_NONE, "node %u has %u of its %u buffers",
-			host + 1, n, p->mem.n);
+			host + 1, n, p->mem->n);
 	}
 	if (p->bulk_srq != NULL && posted_to(host, p->bulk_srq) != CN_RDMA_BULK_RECEIVES) {
 		cn_check_fail(&w->check, "U3", CN_TRACE_NONE, "node %u has %u buffers for bundles",

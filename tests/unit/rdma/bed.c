@@ -12,6 +12,7 @@
 #include "dataplane/totem/wire.h"
 #include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
+#include "dataplane/transport/rdma/rdma_dual.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
 #include "rings/base/packet.h"
@@ -25,6 +26,8 @@ cn_ns bed_now;
 const struct cn_transport_ops *bed_ops;
 struct cn_rdma_conf bed_conf;
 struct cn_keyring bed_keys[FABRIC_HOSTS];
+struct cn_transport_ops bed_dual_ops;
+uint32_t bed_dual_hosts;
 uint32_t bed_netmtu;
 bool bed_detector;
 uint32_t bed_frames;
@@ -50,6 +53,8 @@ void bed_reset(void)
 	memset(bed_keys, 0, sizeof bed_keys);
 	bed_now = CN_SEC(1);
 	bed_ops = cn_rdma_ops;
+	bed_dual_ops = *cn_rdma_ops->dual;
+	bed_dual_hosts = 0;
 	bed_netmtu = 0;
 	bed_detector = false;
 	bed_frames = 256;
@@ -61,6 +66,7 @@ void bed_reset(void)
 		.ack_timeout = 14,
 		.retry_count = 5,
 		.stepped = true,
+		.clock = &bed_now,
 		.hugepages = CN_HUGEPAGES_NO,
 		.window = 64};
 	cn_rdma_open_verbs(&fabric_verbs);
@@ -83,15 +89,26 @@ void bed_share_key(uint8_t value)
 	}
 }
 
+struct cn_peer bed_peer(uint32_t node)
+{
+	struct cn_peer p = {.node = node};
+
+	for (uint32_t link = 0; link < CN_RDMA_RAILS; link++) {
+		p.link[link] = (struct cn_addr){.family = CN_FAMILY_IPV4,
+			.port = 5405,
+			.bytes = {10, 0, 0, (uint8_t)(node + link * FABRIC_SECOND)}};
+	}
+	return p;
+}
+
 int bed_open(uint32_t node, uint32_t n)
 {
 	struct bed_node *b = &bed[node - 1];
+	bool is_dual = (bed_dual_hosts >> (node - 1) & 1) != 0;
 	struct cn_peer peers[FABRIC_HOSTS] = {0};
 	struct cn_transport_conf tc = {.size = sizeof tc,
 		.me = node,
-		.local = {.family = CN_FAMILY_IPV4,
-			.port = 5405,
-			.bytes = {10, 0, 0, (uint8_t)node}},
+		.local = bed_peer(node).addr,
 		.group = {.family = CN_FAMILY_IPV4, .port = 5405, .bytes = {239, 1, 1, 1}},
 		.detector = bed_detector,
 		.netmtu = bed_netmtu,
@@ -102,14 +119,14 @@ int bed_open(uint32_t node, uint32_t n)
 	int rc;
 
 	for (uint32_t i = 0; i < n; i++) {
-		peers[i] = (struct cn_peer){.node = i + 1,
-			.addr = {.family = CN_FAMILY_IPV4,
-				.port = 5405,
-				.bytes = {10, 0, 0, (uint8_t)(i + 1)}}};
+		peers[i] = bed_peer(i + 1);
 	}
+	b->ops = is_dual ? &bed_dual_ops : bed_ops;
+	bed_conf.second_local = bed_peer(node).link[1];
+	bed_conf.second_group = tc.group;
 	b->pc = (struct cn_pool_conf){
 		.n = bed_frames, .n_reserve = 16, .elem_size = bed_elem, .home = CN_PLANE_DATA};
-	rc = bed_ops->memory(&tc, &b->pc, bed_errbuf, sizeof bed_errbuf);
+	rc = b->ops->memory(&tc, &b->pc, bed_errbuf, sizeof bed_errbuf);
 	if (rc != 0) {
 		return rc;
 	}
@@ -117,10 +134,14 @@ int bed_open(uint32_t node, uint32_t n)
 	assert_non_null(b->pool_mem);
 	b->pool = cn_pool_init(b->pool_mem, &b->pc);
 	tc.pool = b->pool;
-	rc = bed_ops->open(&tc, &b->t, bed_errbuf, sizeof bed_errbuf);
+	rc = b->ops->open(&tc, &b->t, bed_errbuf, sizeof bed_errbuf);
 	if (rc != 0) {
 		free(b->pool_mem);
 		b->pool_mem = NULL;
+	} else if (is_dual) {
+		memcpy(b->rail, cn_rdma_dual_of(b->t)->rail, sizeof b->rail);
+	} else {
+		b->rail[0] = b->t;
 	}
 	return rc;
 }
@@ -157,7 +178,7 @@ void bed_close(uint32_t node)
 		return;
 	}
 	bed_clear(node);
-	bed_ops->close(b->t);
+	b->ops->close(b->t);
 	assert_int_equal(cn_pool_fini(b->pool), 0);
 	free(b->pool_mem);
 	memset(b, 0, sizeof *b);
@@ -270,13 +291,13 @@ void bed_nothing_leaked(uint32_t node)
 
 	bed_clear(node);
 	/* Of all that a node has: in the pool, with the device, or free. */
-	for (uint32_t i = 0; i < t->port->mem.n_free; i++) {
-		n_given += t->port->mem.buf[t->port->mem.free[i]].given;
+	for (uint32_t i = 0; i < t->mem->n_free; i++) {
+		n_given += t->mem->buf[t->mem->free[i]].given;
 	}
-	assert_int_equal(n_given, t->port->mem.n_free);
-	assert_int_equal(t->port->mem.n_free + t->srq_posted + t->rq_posted, t->port->mem.n);
+	assert_int_equal(n_given, t->mem->n_free);
+	assert_int_equal(t->mem->n_free + t->srq_posted + t->rq_posted, t->mem->n);
 	for (uint32_t i = 0; i < CN_RDMA_BULK_RECEIVES; i++) {
-		const struct cn_rdma_buf *b = &t->port->mem.bulk.receive[i];
+		const struct cn_rdma_buf *b = &t->port->bulk.receive[i];
 
 		assert_int_equal(b->holds, b->queue == CN_RDMA_RQ_PORT);
 	}

@@ -13,7 +13,9 @@
 
 /** One node. */
 struct bed_node {
+	const struct cn_transport_ops *ops;
 	struct cn_transport *t;
+	struct cn_transport *rail[2]; /**< by link; with one link `t` and NULL */
 	struct cn_pool *pool;
 	void *pool_mem;
 	struct cn_pool_conf pc;
@@ -30,6 +32,9 @@ extern const struct cn_transport_ops *bed_ops;
 extern struct cn_rdma_conf bed_conf;
 /** The nodes' keys, by host. They outlive a node; bed_end() frees them. */
 extern struct cn_keyring bed_keys[FABRIC_HOSTS];
+/** The table of the nodes that have a second link, and which hosts those are, a bit for each. */
+extern struct cn_transport_ops bed_dual_ops;
+extern uint32_t bed_dual_hosts;
 extern uint32_t bed_netmtu;
 extern bool bed_detector;
 extern uint32_t bed_frames;
@@ -47,7 +52,9 @@ struct cn_crypto_key *bed_key(
 	enum cn_crypto_cipher cipher, enum cn_crypto_hash hash, uint8_t value);
 /** Gives all nodes the same key, for aes256 and sha256. */
 void bed_share_key(uint8_t value);
-/** Opens node 1 to FABRIC_HOSTS in a cluster of n. @return as open() */
+/** @return a node's entry in the node list, with both links */
+struct cn_peer bed_peer(uint32_t node);
+/** Opens node 1 to FABRIC_SECOND in a cluster of n. @return as open() */
 int bed_open(uint32_t node, uint32_t n);
 /** Opens a cluster and connects it. */
 void bed_form(uint32_t n, enum cn_rdma_data data);

@@ -25,11 +25,11 @@ const struct family *fabric_family = &families[FAMILY_RXE];
 /** By key; NULL: free. */
 static struct ibv_mr *regions[4 * FABRIC_HOSTS];
 
-bool fabric_is_registered(const struct ibv_sge *sge)
+bool fabric_is_registered(const struct ibv_context *device, const struct ibv_sge *sge)
 {
 	const struct ibv_mr *mr = sge->lkey < CN_ARRAY_LEN(regions) ? regions[sge->lkey] : NULL;
 
-	return mr != NULL && sge->addr >= (uintptr_t)mr->addr &&
+	return mr != NULL && mr->context == device && sge->addr >= (uintptr_t)mr->addr &&
 	       sge->addr + sge->length <= (uintptr_t)mr->addr + mr->length;
 }
 
@@ -233,7 +233,7 @@ static struct ibv_mr *mr_open(struct ibv_pd *pd, void *mem, size_t len, unsigned
 	}
 	mr = fabric_fails(FABRIC_MR) ? NULL : fabric_make(sizeof *mr);
 	if (mr != NULL) {
-		*mr = (struct ibv_mr){.pd = pd, .addr = mem, .length = len};
+		*mr = (struct ibv_mr){.context = pd->context, .pd = pd, .addr = mem, .length = len};
 		while (regions[mr->lkey] != NULL) {
 			mr->lkey++;
 		}
@@ -339,6 +339,7 @@ static struct ibv_srq *srq_open(struct ibv_pd *pd, struct ibv_srq_init_attr *a)
 	/* Closing a queue pair edits it while the poll thread posts, so it needs its lock. */
 	cn_assert(fabric_family->shared_queues && !is_lockless(pd));
 	if (s != NULL) {
+		s->srq.context = pd->context;
 		s->cap = a->attr.max_wr;
 	}
 	return s != NULL ? &s->srq : NULL;
@@ -393,6 +394,7 @@ static struct ibv_qp *qp_open(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 	q->host = host_of_context(pd->context);
 	q->cq = CN_CONTAINER_OF(a->send_cq, struct fake_cq, cq);
 	q->srq = a->srq != NULL ? CN_CONTAINER_OF(a->srq, struct fake_srq, srq) : &q->own;
+	q->own.srq.context = pd->context;
 	q->own.cap = a->cap.max_recv_wr;
 	q->inline_max = a->cap.max_inline_data;
 	fabric_qps[i] = q;

@@ -13,7 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define FABRIC_HOSTS 4u
+/** Hosts from FABRIC_SECOND on are a second fabric: they stand for the others' second devices. */
+#define FABRIC_SECOND 4u
+#define FABRIC_HOSTS  (2 * FABRIC_SECOND)
 
 /** Calls that can be told to fail. */
 enum fabric_call {
@@ -50,6 +52,8 @@ struct fabric {
 	int error;                    /**< with this errno */
 	bool no_error;                /**< they leave it at 0 */
 	bool cut[FABRIC_HOSTS];       /**< nothing comes from or to it; connections time out */
+	bool dropping[FABRIC_HOSTS];  /**< the same, but connections still retry */
+	bool absent[FABRIC_HOSTS];    /**< no device has its address */
 	bool silent[FABRIC_HOSTS];    /**< requests to it are never answered */
 	uint32_t unconfirmed;         /**< so many of the next connections get no confirmation */
 	uint32_t refuse_after;        /**< the next post is taken so far, then it fails; once */

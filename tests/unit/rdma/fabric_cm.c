@@ -122,7 +122,7 @@ static void hang_up(struct fake_id *id)
 		struct fake_id *peer = id->peer;
 		peer->peer = NULL;
 		id->peer = NULL;
-		if (!fabric.cut[id->host] && !fabric.cut[peer->host]) {
+		if (fabric_carries(id->host, peer->host)) {
 			event(peer, RDMA_CM_EVENT_DISCONNECTED, NULL, 0);
 		}
 	}
@@ -175,7 +175,7 @@ static int bind_id(struct rdma_cm_id *i, struct sockaddr *a)
 	if (fabric_fails(FABRIC_BIND)) {
 		return -1;
 	}
-	if (host >= FABRIC_HOSTS) {
+	if (host >= FABRIC_HOSTS || fabric.absent[host]) {
 		errno = ENODEV;
 		return -1;
 	}
@@ -240,7 +240,7 @@ static void request(struct fake_id *id, const void *data, uint8_t len)
 	struct fake_id *listener = fabric_hosts[id->to].listener;
 	struct fake_id *in;
 
-	if (fabric.cut[id->host] || fabric.cut[id->to] || fabric.silent[id->to]) {
+	if (!fabric_carries(id->host, id->to) || fabric.silent[id->to]) {
 		return;
 	}
 	if (listener == NULL) {

@@ -132,8 +132,10 @@ extern struct fake_qp *fabric_qps[QPS];
 
 /** @return the queue pair; NULL: there is none */
 struct fake_qp *fabric_find_qp(uint32_t qpn);
-/** @return whether the bytes lie in the registered memory that their key names */
-bool fabric_is_registered(const struct ibv_sge *sge);
+/** @return whether the bytes lie in the registered memory that their key names on a device */
+bool fabric_is_registered(const struct ibv_context *device, const struct ibv_sge *sge);
+/** @return whether packets pass between two hosts */
+bool fabric_carries(uint32_t a, uint32_t b);
 /** @return MTU of a host's port */
 enum ibv_mtu fabric_mtu(uint32_t host);
 /** The queue pair fails: all that it had to send comes back, the first with this status. */

@@ -160,6 +160,12 @@ void fabric_forget(struct fake_qp *q)
 	q->cq->n = n;
 }
 
+bool fabric_carries(uint32_t a, uint32_t b)
+{
+	return a / FABRIC_SECOND == b / FABRIC_SECOND && !fabric.cut[a] && !fabric.cut[b] &&
+	       !fabric.dropping[a] && !fabric.dropping[b];
+}
+
 static bool is_addressed(const struct fake_qp *to, const struct packet *p)
 {
 	if (p->ah->group) {
@@ -184,13 +190,13 @@ static void send_datagram(struct fake_qp *q, const struct packet *p)
 		struct fake_qp *to = fabric_qps[i];
 		bool meant = to != NULL && to->qp.qp_type == IBV_QPT_UD && receives(to) &&
 			     is_addressed(to, p) && !(to == q && q->blocks_own);
-		if (meant && (to == q || (!fabric.cut[q->host] && !fabric.cut[to->host]))) {
+		if (meant && (to == q || fabric_carries(q->host, to->host))) {
 			(void)fabric_receive(to, p, q->host); /* without a buffer it is lost */
 		}
 	}
 }
 
-/** @return false: it waits for a receive buffer, or the queue pair has failed */
+/** @return false: it waits for a receive buffer or a retry, or the queue pair has failed */
 static bool send_connected(struct fake_qp *q, const struct packet *p)
 {
 	struct fake_qp *to = fabric_find_qp(q->peer_qpn);
@@ -199,6 +205,9 @@ static bool send_connected(struct fake_qp *q, const struct packet *p)
 	if (to == NULL || !receives(to) || to->peer_qpn != q->qp.qp_num || fabric.cut[q->host] ||
 		fabric.cut[to->host] || !path_carries(q, to, p->len)) {
 		fabric_fail_qp(q, IBV_WC_RETRY_EXC_ERR);
+		return false;
+	}
+	if (!fabric_carries(q->host, to->host)) {
 		return false;
 	}
 	if (fabric_receive(to, p, q->host)) {
@@ -290,7 +299,7 @@ static int do_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr
 			.len = wr->sg_list->length};
 		cn_assert((wr->send_flags & IBV_SEND_INLINE) == 0 || p->len <= q->inline_max);
 		cn_assert((wr->send_flags & IBV_SEND_INLINE) != 0 ||
-			  fabric_is_registered(wr->sg_list));
+			  fabric_is_registered(qp->context, wr->sg_list));
 		fabric.n_requests++;
 		memcpy(p->data, (const void *)(uintptr_t)wr->sg_list->addr, p->len); // NOLINT
 		if (qp->qp_type == IBV_QPT_UD) {
@@ -322,7 +331,7 @@ static int do_recv(struct ibv_srq *srq, struct ibv_recv_wr *wr, struct ibv_recv_
 			*bad = wr;
 			return errno;
 		}
-		cn_assert(s->n < s->cap && fabric_is_registered(wr->sg_list));
+		cn_assert(s->n < s->cap && fabric_is_registered(srq->context, wr->sg_list));
 		s->id[s->n] = wr->wr_id;
 		s->sge[s->n++] = *wr->sg_list;
 	}

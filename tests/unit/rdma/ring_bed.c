@@ -25,6 +25,7 @@
 #define TURNS_MAX 60000U
 
 struct ring_node ring[RING_NODES];
+uint32_t ring_features;
 
 static const uint8_t sync_text[] = "synchronised";
 
@@ -40,7 +41,8 @@ static void deliver(void *env, const struct cn_msg *m)
 		memcpy(&n->log[n->n_log++].number, m->data, sizeof(uint32_t));
 	} else if (++n->n_synced == n->n_members) {
 		cn_core_sync_done(n->core, &(struct cn_limits){.window_size = bed_conf.window,
-						   .max_messages = bed_conf.window / 2});
+						   .max_messages = bed_conf.window / 2,
+						   .features = ring_features});
 	}
 }
 
@@ -50,6 +52,7 @@ static void configure(void *env, const struct cn_conf_change *c)
 
 	if (c->kind == CN_CONF_REGULAR) {
 		n->n_members = c->n_members;
+		n->n_rings++;
 		n->n_synced = 0;
 		n->sync_waits = true;
 		n->ring_at = n->n_log;
@@ -110,6 +113,19 @@ static void source_sent(void *env)
 
 	n->next_number++;
 	n->n_waiting--;
+	n->n_marked -= n->n_marked != 0;
+}
+
+static void source_mark(void *env)
+{
+	struct ring_node *n = env;
+
+	n->n_marked = n->n_waiting;
+}
+
+static const struct cn_out *source_next_marked(void *env)
+{
+	return ((struct ring_node *)env)->n_marked != 0 ? source_next(env) : NULL;
 }
 
 static uint32_t source_backlog(void *env)
@@ -129,6 +145,8 @@ static const struct cn_source_ops source_ops = {.poll = source_poll,
 	.show = source_show,
 	.next = source_next,
 	.sent = source_sent,
+	.mark = source_mark,
+	.next_marked = source_next_marked,
 	.backlog = source_backlog,
 	.slow = source_slow};
 
@@ -187,7 +205,6 @@ static void open_node(uint32_t i)
 	struct cn_channel_conf channel = {
 		.size = sizeof channel, .n_frames = 2 * FRAMES, .n_other = 64};
 	struct cn_core_conf core = {.size = sizeof core,
-		.transport_ops = bed_ops,
 		.delivery = &delivery_ops,
 		.delivery_env = n,
 		.source = &source_ops,
@@ -200,18 +217,19 @@ static void open_node(uint32_t i)
 	if (bed_open(i + 1, RING_NODES) != 0) {
 		fail_msg("node %u: %s", i + 1, bed_errbuf);
 	}
-	bed_ops->caps(bed[i].t, &caps);
+	bed[i].ops->caps(bed[i].t, &caps);
 	n->control_mem = zeroed(cn_pool_size(&pool));
 	n->control_pool = cn_pool_init(n->control_mem, &pool);
 	assert_int_equal(cn_channel_open(&channel, &n->channel), 0);
 	n->recorder = cn_recorder_init(zeroed(cn_recorder_size(RECORDS)), RECORDS);
 	n->page = zeroed(sizeof *n->page);
 	cn_stats_init(n->page);
-	bed_ops->page_names(bed[i].t, n->page);
+	bed[i].ops->page_names(bed[i].t, n->page);
 	cn_totem_conf_default(&core.totem);
 	core.totem.me = i + 1;
 	core.totem.mcast_max = caps.mcast_max;
 	core.totem.merge_busy = !caps.multicast;
+	core.transport_ops = bed[i].ops;
 	core.transport = bed[i].t;
 	core.pool = bed[i].pool;
 	core.channel = n->channel;
@@ -245,7 +263,7 @@ void ring_close(void)
 		cn_core_close(n->core);
 		cn_effects_close(n->effects);
 		cn_channel_close(n->channel);
-		bed_ops->close(bed[i].t);
+		bed[i].ops->close(bed[i].t);
 		bed[i].t = NULL;
 		free(bed[i].pool_mem);
 		free(n->control_mem);
@@ -260,7 +278,9 @@ void ring_turn(cn_ns span)
 	for (uint32_t i = 0; i < RING_NODES; i++) {
 		struct ring_node *n = &ring[i];
 
-		(void)cn_rdma_cm_step(&bed[i].t->cm, bed_now);
+		for (uint32_t k = 0; k < CN_ARRAY_LEN(bed[i].rail) && bed[i].rail[k] != NULL; k++) {
+			(void)cn_rdma_cm_step(&bed[i].rail[k]->cm, bed_now);
+		}
 		(void)cn_core_step(n->core, bed_now);
 		if (n->persist != 0) {
 			uint64_t seq = n->persist;
@@ -318,7 +338,7 @@ uint64_t ring_counter(const char *name)
 	for (uint32_t i = 0; i < RING_NODES; i++) {
 		const struct cn_stat *s = cn_stats_page_find(ring[i].page, name);
 
-		bed_ops->page_publish(bed[i].t, ring[i].page);
+		bed[i].ops->page_publish(bed[i].t, ring[i].page);
 		assert_non_null(s);
 		sum += s->value;
 	}

@@ -28,10 +28,12 @@ struct ring_node {
 	struct cn_recorder *recorder;
 	struct cn_stats_page *page;
 	uint64_t persist;   /**< ring sequence number to be stored; 0: none */
+	uint32_t n_rings;   /**< regular configurations so far */
 	uint32_t n_members; /**< of the last regular configuration */
 	uint32_t n_synced;  /**< of them, those whose synchronisation message was delivered */
 	bool sync_waits;    /**< ours is still to be sent */
 	uint32_t n_waiting; /**< messages to be sent; the test adds to it */
+	uint32_t n_marked;  /**< of those */
 	uint32_t next_number;
 	struct cn_out out;
 	uint8_t body[900];
@@ -41,6 +43,8 @@ struct ring_node {
 };
 
 extern struct ring_node ring[RING_NODES];
+/** The CN_FEATURE_* bits that the next rings agree on. */
+extern uint32_t ring_features;
 
 /** Starts all nodes with bed_conf, and waits for their ring. */
 void ring_open(enum cn_rdma_data data);

@@ -218,7 +218,7 @@ static void tx__frame_under_way__buffer_kept(void **state)
 
 	(void)state;
 	bed_form(2, CN_RDMA_DATA_RC);
-	m = &bed[0].t->port->mem;
+	m = bed[0].t->port->mem;
 	before = m->n_free;
 	fabric.hold = true;
 	/* The pool has it back, but the device reads it still: nobody may get it. */
@@ -254,7 +254,7 @@ static void tx__queues_stuck__pool_keeps_its_buffers(void **state)
 		n++;
 	}
 	assert_int_equal(n, bed_frames);
-	assert_true(bed[0].t->port->mem.n_free >= CN_RDMA_COPIES);
+	assert_true(bed[0].t->mem->n_free >= CN_RDMA_COPIES);
 	while (n != 0) {
 		cn_pool_put(bed[0].pool, f[--n]);
 	}
@@ -310,7 +310,7 @@ static void tx__frame_of_the_control_plane__copied(void **state)
 	bed_expect(2, 700, 0x71);
 	assert_int_equal(bed[0].t->rdma.tx_copied, 1);
 	/* Without a buffer it is lost. */
-	struct cn_rdma_mem *m = &bed[0].t->port->mem;
+	struct cn_rdma_mem *m = bed[0].t->port->mem;
 	uint32_t n_free = m->n_free;
 	m->n_free = 0;
 	assert_int_equal(bed_ops->tx(bed[0].t, &tx, 1), 1);
@@ -424,7 +424,7 @@ static void rx__datagrams_of_strangers__dropped(void **state)
 	bed_expect(1, 64, 0);
 	/* Every buffer came back. */
 	assert_true(t->port->srq_depth - t->srq_posted < CN_RDMA_REFILL);
-	assert_int_equal(t->port->mem.n_free + t->srq_posted + t->rq_posted, t->port->mem.n);
+	assert_int_equal(t->mem->n_free + t->srq_posted + t->rq_posted, t->mem->n);
 }
 
 /** The peer of node 1 says something about what follows. */
@@ -459,8 +459,8 @@ static void rx__pieces_against_the_rules__connection_ended(void **state)
 	bed_turn(40);
 	assert_int_equal(bed_connected(1), 1);
 	assert_int_equal(bed[0].n_got, 0);
-	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
-		bed[0].t->port->mem.n);
+	assert_int_equal(bed[0].t->mem->n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
+		bed[0].t->mem->n);
 }
 
 static void rx__words_against_the_rules__connection_ended(void **state)
@@ -480,8 +480,8 @@ static void rx__words_against_the_rules__connection_ended(void **state)
 	assert_int_equal(bed[0].t->rdma.rx_drop_long, 3);
 	assert_int_equal(bed[0].t->rdma.rx_drop_short, 2);
 	assert_int_equal(bed[0].n_got, 0);
-	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
-		bed[0].t->port->mem.n);
+	assert_int_equal(bed[0].t->mem->n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
+		bed[0].t->mem->n);
 }
 
 static void rx__pool_full__dropped_and_given_back(void **state)
@@ -502,8 +502,8 @@ static void rx__pool_full__dropped_and_given_back(void **state)
 	while (n != 0) {
 		cn_pool_put(bed[1].pool, f[--n]);
 	}
-	assert_int_equal(bed[1].t->port->mem.n_free + bed[1].t->srq_posted + bed[1].t->rq_posted,
-		bed[1].t->port->mem.n);
+	assert_int_equal(bed[1].t->mem->n_free + bed[1].t->srq_posted + bed[1].t->rq_posted,
+		bed[1].t->mem->n);
 }
 
 static void refill__refused_or_starved__again_later(void **state)
@@ -520,11 +520,11 @@ static void refill__refused_or_starved__again_later(void **state)
 	fabric.error = ENOMEM;
 	cn_rdma_rq_refill(t);
 	assert_int_equal(t->rdma.post_errors, 1);
-	n_free = t->port->mem.n_free;
-	t->port->mem.n_free = 3;
+	n_free = t->mem->n_free;
+	t->mem->n_free = 3;
 	cn_rdma_rq_refill(t);
 	assert_int_equal(t->rdma.starved, 1);
-	t->port->mem.n_free = n_free;
+	t->mem->n_free = n_free;
 	cn_rdma_rq_refill(t);
 	assert_true(t->port->srq_depth - t->srq_posted < CN_RDMA_REFILL);
 }

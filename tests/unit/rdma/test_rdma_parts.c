@@ -79,7 +79,7 @@ static void mem__given_while_read__free_after_the_last_reader(void **state)
 
 	(void)state;
 	assert_int_equal(bed_open(1, 2), 0);
-	m = &bed[0].t->port->mem;
+	m = bed[0].t->port->mem;
 	n = m->n_free;
 	b = cn_rdma_mem_take(m);
 	assert_non_null(b);
@@ -109,7 +109,7 @@ static void mem__all_taken__none(void **state)
 
 	(void)state;
 	assert_int_equal(bed_open(1, 2), 0);
-	m = &bed[0].t->port->mem;
+	m = bed[0].t->port->mem;
 	n_free = m->n_free;
 	m->n_free = 0;
 	assert_null(cn_rdma_mem_take(m));
@@ -129,7 +129,7 @@ static void sq__batch__posted_once_and_completed_at_once(void **state)
 	bed_form(2, CN_RDMA_DATA_RC);
 	t = bed[0].t;
 	q = &t->peer[0].link->sq;
-	n_free = t->port->mem.n_free;
+	n_free = t->mem->n_free;
 	fabric.hold = true;
 	f = cn_pool_alloc(bed[0].pool, 900, CN_POOL_NORMAL);
 	assert_non_null(f);
@@ -145,13 +145,13 @@ static void sq__batch__posted_once_and_completed_at_once(void **state)
 	assert_int_equal(t->n_dirty, 0);
 	assert_int_equal(q->n, 0);
 	cn_pool_put(bed[0].pool, f);
-	assert_int_equal(t->port->mem.n_free, n_free - 1);
+	assert_int_equal(t->mem->n_free, n_free - 1);
 	assert_false(cn_rdma_sq_done(t, q, q->head + 1)); /* of nothing that is under way */
 	assert_int_equal(cn_rdma_sq_room(q), q->cap - 4);
 	assert_true(cn_rdma_sq_done(t, q, q->head));
 	assert_false(cn_rdma_sq_done(t, q, q->head));
 	assert_int_equal(cn_rdma_sq_room(q), q->cap);
-	assert_int_equal(t->port->mem.n_free, n_free);
+	assert_int_equal(t->mem->n_free, n_free);
 	fabric.hold = false;
 	fabric_pump();
 	bed_turn(2);
@@ -168,7 +168,7 @@ static void sq__dropped__gives_back_what_it_held(void **state)
 	(void)state;
 	bed_form(2, CN_RDMA_DATA_RC);
 	t = bed[0].t;
-	n_free = t->port->mem.n_free;
+	n_free = t->mem->n_free;
 	assert_int_equal(cn_rdma_sq_init(&q, t->peer[0].link->qp, 7, 64, 32), 0);
 	f = cn_pool_alloc(bed[0].pool, 900, CN_POOL_NORMAL);
 	assert_non_null(f);
@@ -176,7 +176,7 @@ static void sq__dropped__gives_back_what_it_held(void **state)
 	t->n_dirty = 0; /* it is never posted */
 	cn_pool_put(bed[0].pool, f);
 	cn_rdma_sq_drop(t, &q);
-	assert_int_equal(t->port->mem.n_free, n_free);
+	assert_int_equal(t->mem->n_free, n_free);
 	assert_int_equal(cn_rdma_sq_room(&q), 64);
 	cn_rdma_sq_fini(&q);
 	cn_rdma_sq_fini(&q);

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The RDMA transport with two links. It holds one transport of rdma.h for each, called a rail. The
+ * rails share the poll thread and the frames' memory, and nothing else.
+ *
+ * rdma_dual.c implements the interface, rdma_routes.c chooses the rail to each peer, and
+ * rdma_dual_tx.c sends accordingly. A set of rails has a bit for each link number.
+ */
+#ifndef CN_RDMA_DUAL_H
+#define CN_RDMA_DUAL_H
+
+#include "dataplane/transport/knet/linkstate.h"
+#include "dataplane/transport/link_reports.h"
+#include "dataplane/transport/rdma/rdma.h"
+#include "rings/base/clock.h"
+
+#define CN_RDMA_RAILS 2U
+/** The last so many pings of a path can be answered; a power of two. */
+#define CN_RDMA_PINGS 32U
+/** Tokens and the like that are kept for a failover. */
+#define CN_RDMA_KEPT 16U
+
+/** One rail to one peer, beside what linkstate.h has. */
+struct cn_rdma_path {
+	struct cn_rdma_peer *peer;    /**< in that rail; NULL: it has no address there */
+	uint32_t serial;              /**< of the connection that is pinged; 0: there is none */
+	uint16_t number;              /**< of the last ping */
+	cn_ns sent_at[CN_RDMA_PINGS]; /**< by number; 0: no pong is expected */
+	cn_ns avoided_at;             /**< since when only the other rail answers; 0: not so */
+	struct cn_link_counters pings;
+	struct cn_link_counters pongs;
+};
+
+/** Both rails to one peer. */
+struct cn_rdma_route {
+	uint32_t node;
+	uint32_t rails; /**< those that its frames take: links.chosen, as of the last review */
+	uint32_t shown; /**< what the control thread was last told of, as bits */
+	struct cn_knet_linkstate links;
+	struct cn_rdma_path path[CN_RDMA_RAILS];
+};
+
+/** A packet that only a timeout would repeat. */
+struct cn_rdma_kept {
+	cn_ns at;
+	uint32_t to;
+	uint32_t len; /**< 0: the entry is unused */
+	uint8_t bytes[CN_RDMA_TOKEN_MAX];
+};
+
+/** What the interface's struct cn_transport stands for with two links. Role data's. */
+struct cn_rdma_dual {
+	struct cn_transport *rail[CN_RDMA_RAILS];
+	const cn_ns *clock;     /**< as in struct cn_rdma_conf */
+	cn_ns review_at;        /**< when the routes need their next review */
+	uint32_t first;         /**< the rail that the next rx() reads first */
+	uint32_t all_rails;     /**< those of all routes */
+	uint32_t ordered_rails; /**< those of the routes whose peers answer */
+	bool changed;           /**< links_changed() has not told yet */
+	uint64_t n_switches;
+	uint32_t n_kept; /**< ever */
+	uint32_t n_routes;
+	struct cn_rdma_kept kept[CN_RDMA_KEPT];
+	struct cn_rdma_route route[CN_NODES_MAX];
+	struct cn_peer second[CN_NODES_MAX]; /**< room to build the node list of rail 1 */
+	struct cn_link_reports reports;
+};
+
+extern const struct cn_transport_ops cn_rdma_dual_ops;
+
+/** @return the transport that cn_rdma_dual_ops has opened. @role any */
+static inline struct cn_rdma_dual *cn_rdma_dual_of(struct cn_transport *t)
+{
+	return (struct cn_rdma_dual *)(void *)t;
+}
+
+/** @return the time. @role data */
+static inline cn_ns cn_rdma_dual_now(const struct cn_rdma_dual *d)
+{
+	return d->clock != NULL ? *d->clock : cn_clock_now();
+}
+
+#endif

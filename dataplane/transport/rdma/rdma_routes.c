@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Pings and the choice of rails; see rdma_routes.h.
+ */
+#include "dataplane/transport/rdma/rdma_routes.h"
+
+#include "dataplane/transport/rdma/rdma_auth.h"
+#include "dataplane/transport/rdma/rdma_dual_tx.h"
+#include "dataplane/transport/rdma/rdma_io.h"
+#include "dataplane/transport/rdma/rdma_link.h"
+
+#include <string.h>
+
+/**
+ * A path has failed if only the other one has answered for so long. The card repeats lost pings, so
+ * outages that the connection survives would otherwise never hold a link down.
+ */
+#define AVOIDED_MAX CN_MS(100)
+/** A path that has failed beside a working one is held down for pong_count ping intervals. */
+#define TIMING .ping_interval_ns = CN_MS(200), .ping_timeout_ns = CN_SEC(1), .pong_count = 10
+
+static const struct cn_links_conf settings = {.mode = CN_LINK_PASSIVE,
+	.link = {{TIMING, .precision = 2048}, {TIMING, .precision = 2048}}};
+
+struct cn_rdma_route *cn_rdma_routes_find(struct cn_rdma_dual *d, uint32_t node)
+{
+	for (struct cn_rdma_route *r = d->route; r < d->route + d->n_routes; r++) {
+		if (r->node == node) {
+			return r;
+		}
+	}
+	return NULL;
+}
+
+static void attach_paths(struct cn_rdma_dual *d, struct cn_rdma_route *r)
+{
+	r->links.configured = 0;
+	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+		r->path[i].peer = cn_rdma_link_peer(d->rail[i], r->node);
+		if (r->path[i].peer != NULL) {
+			r->links.configured |= (uint8_t)(1U << i);
+			r->links.link[i].slack_ns =
+				cn_knet_linkstate_slack(d->rail[0]->n_peers + 1);
+		} else {
+			r->path[i] = (struct cn_rdma_path){0};
+			r->links.link[i] = (struct cn_knet_link){0};
+		}
+	}
+	cn_knet_linkstate_choose(&r->links, &settings);
+}
+
+void cn_rdma_routes_rebuild(struct cn_rdma_dual *d)
+{
+	struct cn_transport *all = d->rail[0]; /* every node has link 0 */
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < d->n_routes; i++) {
+		if (cn_rdma_link_peer(all, d->route[i].node) != NULL) {
+			d->route[n++] = d->route[i];
+		}
+	}
+	d->n_routes = n;
+	for (uint32_t i = 0; i < all->n_peers; i++) {
+		struct cn_rdma_route *r = cn_rdma_routes_find(d, all->peer[i].node);
+
+		if (r == NULL) {
+			r = &d->route[d->n_routes++];
+			*r = (struct cn_rdma_route){.node = all->peer[i].node};
+		}
+		attach_paths(d, r);
+	}
+	d->changed = true;
+	cn_rdma_routes_review(d, cn_rdma_dual_now(d));
+}
+
+/* Pings. */
+
+static void send_word(
+	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word, struct cn_link_counters *c)
+{
+	cn_rdma_auth_update_sessions(t); /* a standby rail may send nothing else */
+	if (cn_rdma_tx_word(t, l, word)) {
+		c->tx_packets++;
+		c->tx_bytes += sizeof word;
+	} else {
+		c->tx_errors++;
+	}
+	cn_rdma_tx_flush(t);
+}
+
+static void fail_path(struct cn_rdma_route *r, uint32_t rail)
+{
+	/* Pongs that the card still delivers must not shorten the hold-down. */
+	memset(r->path[rail].sent_at, 0, sizeof r->path[rail].sent_at);
+	cn_knet_linkstate_on_failure(&r->links, &settings, rail);
+}
+
+static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns now)
+{
+	uint32_t rail = t->port->rail;
+	struct cn_rdma_path *p = &r->path[rail];
+	struct cn_knet_link *state = &r->links.link[rail];
+	struct cn_rdma_link *l = t->up ? p->peer->link : NULL;
+	uint32_t serial = l != NULL ? l->sq.serial : 0;
+
+	if (serial != p->serial) {
+		fail_path(r, rail);
+		p->serial = serial;
+		state->ping_at = now;
+	}
+	if (!state->avoided || state->pongs == 0) {
+		p->avoided_at = 0;
+	} else if (p->avoided_at == 0) {
+		p->avoided_at = now;
+	} else if (now >= p->avoided_at + AVOIDED_MAX) {
+		fail_path(r, rail);
+	}
+	if (l == NULL || now < state->ping_at) {
+		return;
+	}
+	cn_knet_linkstate_on_due(&r->links, &settings, rail, now);
+	if (l->takes_pings) {
+		p->sent_at[++p->number % CN_RDMA_PINGS] = now;
+		send_word(t, l, CN_RDMA_WORD_PING | p->number, &p->pings);
+	} else {
+		/* A peer with one link would take a ping for an error. Its connection must do. */
+		(void)cn_knet_linkstate_on_pong(&r->links, &settings, rail, now, now);
+		state->n_samples = 0;
+	}
+}
+
+static void take_pong(
+	struct cn_rdma_dual *d, struct cn_rdma_route *r, uint32_t rail, uint16_t number)
+{
+	struct cn_rdma_path *p = &r->path[rail];
+	cn_ns *sent_at = &p->sent_at[number % CN_RDMA_PINGS];
+
+	if ((uint16_t)(p->number - number) < CN_RDMA_PINGS && *sent_at != 0) {
+		(void)cn_knet_linkstate_on_pong(
+			&r->links, &settings, rail, *sent_at, cn_rdma_dual_now(d));
+		*sent_at = 0;
+		d->review_at = 0;
+	}
+}
+
+bool cn_rdma_routes_take_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word)
+{
+	uint16_t number = word & CN_RDMA_WORD_VALUE;
+	bool is_ping = word == (CN_RDMA_WORD_PING | number);
+
+	if (t->dual == NULL || (!is_ping && word != (CN_RDMA_WORD_PONG | number))) {
+		return false;
+	}
+	struct cn_rdma_route *r = cn_rdma_routes_find(t->dual, l->node);
+	if (r == NULL || l->life != CN_RDMA_USED) {
+		return true;
+	}
+	struct cn_rdma_path *p = &r->path[t->port->rail];
+	struct cn_link_counters *c = is_ping ? &p->pings : &p->pongs;
+
+	c->rx_packets++;
+	c->rx_bytes += sizeof word;
+	if (is_ping) {
+		send_word(t, l, CN_RDMA_WORD_PONG | number, &p->pongs);
+		/* Our first ping may have come before the peer could answer. */
+		cn_knet_linkstate_on_ping(&r->links, t->port->rail);
+		t->dual->review_at = 0;
+	} else {
+		take_pong(t->dual, r, t->port->rail, number);
+	}
+	return true;
+}
+
+/* The choice. */
+
+static void schedule_pings(struct cn_rdma_dual *d, const struct cn_rdma_route *r)
+{
+	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+		if (r->path[i].serial != 0) {
+			d->review_at = cn_ns_min(d->review_at, r->links.link[i].ping_at);
+		}
+	}
+}
+
+void cn_rdma_routes_on_data(struct cn_rdma_dual *d, struct cn_rdma_route *r, cn_ns now)
+{
+	cn_knet_linkstate_on_data(&r->links, &settings, (uint32_t)__builtin_ctz(r->rails), now);
+	schedule_pings(d, r);
+}
+
+static void follow_choice(struct cn_rdma_dual *d, struct cn_rdma_route *r, cn_ns now)
+{
+	const struct cn_knet_link *link = r->links.link;
+	uint32_t added = r->rails != 0 ? r->links.chosen & ~r->rails : 0;
+	uint32_t shown = r->links.chosen | (uint32_t)r->links.up << CN_RDMA_RAILS;
+
+	r->rails = r->links.chosen;
+	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+		const struct cn_knet_link *other = &link[1 - i];
+		bool is_taken = (r->rails >> i & 1) != 0;
+
+		shown = shown << 1 | link[i].loss.lossy;
+		if (r->path[i].peer != NULL) {
+			r->path[i].peer->standby = !is_taken;
+		}
+		if (is_taken && link[i].pongs != 0) {
+			d->ordered_rails |= 1U << i;
+		}
+		if (added == 1U << i) {
+			d->n_switches += added == r->rails && (other->avoided || !other->up);
+			cn_rdma_dual_tx_repeat(d, i, r->node, other->proven_at);
+			cn_rdma_routes_on_data(d, r, now);
+		}
+	}
+	d->all_rails |= r->rails;
+	d->changed |= shown != r->shown;
+	r->shown = shown;
+}
+
+void cn_rdma_routes_review(struct cn_rdma_dual *d, cn_ns now)
+{
+	d->review_at = CN_NEVER;
+	d->all_rails = 0;
+	d->ordered_rails = 0;
+	for (struct cn_rdma_route *r = d->route; r < d->route + d->n_routes; r++) {
+		for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+			if (r->path[i].peer != NULL) {
+				review_path(d->rail[i], r, now);
+			}
+		}
+		follow_choice(d, r, now);
+		schedule_pings(d, r);
+	}
+}
+
+/* The report. */
+
+static void add_row(
+	const struct cn_transport *t, const struct cn_rdma_route *r, struct cn_links_report *report)
+{
+	const struct cn_rdma_path *p = &r->path[t->port->rail];
+	struct cn_link_status *row = &report->row[report->n++];
+
+	cn_knet_linkstate_report(&r->links, t->port->rail, row);
+	row->node = r->node;
+	row->mtu = CN_MIN(p->peer->mtu, t->face.mtu);
+	row->ip_mtu = row->mtu;
+	row->traffic[CN_LINK_PING] = p->pings;
+	row->traffic[CN_LINK_PONG] = p->pongs;
+}
+
+void cn_rdma_routes_publish(struct cn_rdma_dual *d)
+{
+	struct cn_links_report *report = &d->reports.buffer[d->reports.writing];
+
+	report->stats.link_switches = d->n_switches;
+	report->mtu = CN_MIN(d->rail[0]->datagram, d->rail[1]->datagram);
+	report->n = 0;
+	for (uint32_t k = 0; k < d->n_routes; k++) {
+		const struct cn_rdma_route *r = &d->route[k];
+		uint32_t used = (uint32_t)__builtin_ctz(r->rails);
+
+		for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+			if (r->path[i].peer != NULL) {
+				add_row(d->rail[i], r, report);
+			}
+		}
+		cn_rdma_auth_publish_peer(d->rail[used], k, r->path[used].peer);
+	}
+	cn_gcm_publish(d->rail[0]->keys->shared, d->n_routes, 0, CN_GCM_OFF);
+	cn_link_reports_publish(&d->reports);
+}

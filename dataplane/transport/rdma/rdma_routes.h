@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Chooses the rail to each peer. Pings and pongs are words on each rail's connection, and knet's
+ * rules (linkstate.h) judge them: data leaves a silent rail long before the card gives up.
+ */
+#ifndef CN_RDMA_ROUTES_H
+#define CN_RDMA_ROUTES_H
+
+#include "dataplane/transport/rdma/rdma_dual.h"
+
+/** Follows the rails' node lists. A peer that stays keeps its state. @role data */
+void cn_rdma_routes_rebuild(struct cn_rdma_dual *d);
+
+/** @return NULL: the node is not configured, or is this one. @role data */
+struct cn_rdma_route *cn_rdma_routes_find(struct cn_rdma_dual *d, uint32_t node);
+
+/** Sends the pings that are due, moves data between the rails, and sets review_at. @role data */
+void cn_rdma_routes_review(struct cn_rdma_dual *d, cn_ns now);
+
+/** Data was sent to a peer, so a ping soon checks that its rail works. @role data */
+void cn_rdma_routes_on_data(struct cn_rdma_dual *d, struct cn_rdma_route *r, cn_ns now);
+
+/** A rail's port or one of its connections has come or gone. @role data */
+static inline void cn_rdma_routes_on_change(struct cn_transport *t)
+{
+	if (t->dual != NULL) {
+		t->dual->review_at = 0;
+	}
+}
+
+/** Takes a word of a main connection. @return false: it is no ping or pong. @role data */
+CN_MUST_CHECK bool cn_rdma_routes_take_word(
+	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
+
+/** Shows the control thread the state of each path, and each peer's cipher. @role data */
+void cn_rdma_routes_publish(struct cn_rdma_dual *d);
+
+#endif

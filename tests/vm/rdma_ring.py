@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Three daemons on the guest's soft RoCE devices, which `vmctl rxe 3` makes."""
 
+import functools
 import os
 import re
 import time
@@ -17,9 +18,16 @@ SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
 HOP_ROUNDS = 2000
 
 
-def address(i):
-    """Of node i; its device is rxe<i-1>, its network device e<i-1>, its bridge port b<i-1>."""
-    return f"10.9.0.{9 + i}"
+def address(i, link=0):
+    """Of node i; its device is rxe<i-1>, its network device e<i-1>, its bridge port b<i-1>.
+    On link 1 those numbers are higher by 10."""
+    return f"10.9.{10 * link}.{9 + i}"
+
+
+@functools.cache
+def add_fabric(g, link):
+    """Makes the devices of a link, once in a guest."""
+    g.run(["vmctl", "rxe", len(NODES), "--fabric", link])
 
 
 class Ring(guest_ring.Ring):

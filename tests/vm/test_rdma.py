@@ -29,8 +29,8 @@ import rdma_hot
 import rdma_streams
 import vmtest
 from guest_ring import NODES, PATIENCE
-from rdma_ring import (HOP_ROUNDS, Patient, Ring, address, ended_well, nothing_left, perftest,
-                       resources)
+from rdma_ring import (HOP_ROUNDS, Patient, Ring, add_fabric, address, ended_well, nothing_left,
+                       perftest, resources)
 from vmtest import Failed, NotRun
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
@@ -139,6 +139,22 @@ def waiting(r, i, missing):
     vsrun.wait_for(lambda: re.search(f"Waiting for .*{missing}", daemon.text), 60,
                    lambda: f"the daemon does not wait:\n{daemon.text}")
     return daemon
+
+
+def late_driver(g, build):
+    """A daemon starts before the modules, the device and the address, and is joined after them."""
+    r = Ring(g, build, "auto", "block", "late")
+    waiting(r, 1, "rdma_ucm")
+    add_fabric(g, 0)
+    r.start(2)
+    r.form(2, (1, 2))
+    r.stop()
+    ended_well(r)
+
+
+def on_fabric(g, part):
+    add_fabric(g, 0)
+    return part()
 
 
 def foreseen(g, r, text):
@@ -268,6 +284,9 @@ def unforwarded(g, build):
         r.start(i)
     r.form()
     unheard = [r.stat(i, "unheard") for i in NODES]
+    vsrun.wait_for(lambda: all(story.count("multicast does not reach") >= 2
+                               for story in map(r.story, NODES)), 60,
+                   lambda: f"status and log do not both show the fallback:\n{r.story(1)}")
     flood("on")
     if not any(unheard):
         raise Failed("multicasts were forwarded:\n" + "".join(r.story(i) for i in NODES))
@@ -490,8 +509,7 @@ def main():
     more = [("multicast", "block"), ("multicast", "spin"), ("rc", "yield"), ("rc", "spin")]
     kills = KILLED if args.full else KILLED[:1]
     with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
-        g.run(["vmctl", "rxe", "3"])
-        vmtest.parts(g, args, measured + [
+        parts = (measured + [
             ("wrong", lambda: wrong(g, args.build)),
             ("heal", lambda: heal(g, args.build)),
             ("heal, no shared queue", lambda: heal(g, args.build, "--no-srq")),
@@ -513,6 +531,8 @@ def main():
                for data in ("multicast", "rc") if args.full]
             + [(f"local faults, {patience}", lambda p=patience: local_faults(g, args.build, p))
                for patience in ("short", "corosync")[:1 + args.full]])
+        vmtest.parts(g, args, [("late driver", lambda: late_driver(g, args.build))]
+                     + [(name, lambda p=part: on_fabric(g, p)) for name, part in parts])
 
 
 if __name__ == "__main__":

@@ -51,6 +51,14 @@ static void check_running(const struct cn_conf_running *run, const struct cn_con
 			"this host is now node %u but is running as node %u: that needs a restart",
 			found, me);
 	}
+	if (run->conf->totem.transport == CN_CONF_RDMA &&
+		run->conf->link[1].has_addresses != now->link[1].has_addresses) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			CN_KEY_NAME("nodelist.node.%u.ring1_addr", now->nodes[now->local].pos),
+			"with RDMA, %s link 1 of node %u needs a restart: restart the nodes one by "
+			"one",
+			now->link[1].has_addresses ? "adding" : "removing", me);
+	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
 		const struct cn_conf_node *old = cn_conf_find_node(run->conf, now->nodes[i].nodeid);
 		if (old != NULL) {

@@ -17,6 +17,7 @@ config_src = files(
   'apply/conf_logging.c',
   'resolve/conf_names.c',
   'apply/conf_nodes.c',
+  'apply/conf_rdma_links.c',
   'parse/conf_normalise.c',
   'parse/conf_parse.c',
   'conf_print.c',

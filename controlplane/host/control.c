@@ -158,6 +158,7 @@ static void publish_status(struct cn_control *c)
 		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 		cn_control_files_poll(c);
 		cn_notice_socket_poll(&c->notices, c->conf.conf);
+		cn_notice_socket_poll(&c->standby_notices, c->conf.conf);
 		cn_watch_probes_send(
 			&c->watch_probes, c->report.snapshot, &c->collected, &c->watcher);
 		c->keys_at = c->now + STATUS_INTERVAL;
@@ -279,6 +280,7 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 		break;
 	case CN_CONTROL_NOTICES:
 		cn_notice_socket_read(&c->notices, c->conf.conf, c->now);
+		cn_notice_socket_read(&c->standby_notices, c->conf.conf, c->now);
 		break;
 	}
 }
@@ -446,7 +448,7 @@ static void start_watcher(struct cn_control *c)
 		.keys = &c->rekey,
 		.epfd = c->epfd,
 		.tag = CN_CONTROL_WATCHER};
-	const struct cn_notice_socket_conf notices = {.keys = &c->rekey,
+	struct cn_notice_socket_conf notices = {.keys = &c->rekey,
 		.channel = c->planes.channel,
 		.epfd = c->epfd,
 		.tag = CN_CONTROL_NOTICES};
@@ -455,6 +457,8 @@ static void start_watcher(struct cn_control *c)
 		return;
 	}
 	cn_notice_socket_start(&c->notices, &notices, c->conf.conf);
+	notices.is_standby = true;
+	cn_notice_socket_start(&c->standby_notices, &notices, c->conf.conf);
 	/* Also with nobody to tell: a reload may bring watch addresses. */
 	if (guest == NULL || guest->watcher != NULL) {
 		cn_watcher_start(&c->watcher, &how, c->conf.conf);
@@ -518,6 +522,7 @@ void cn_control_close(struct cn_control *c)
 {
 	if (c != NULL) {
 		cn_notice_socket_stop(&c->notices);
+		cn_notice_socket_stop(&c->standby_notices);
 		cn_watcher_report(&c->watcher);
 		cn_control_parts_close(c);
 		free(c);

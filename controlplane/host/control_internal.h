@@ -98,6 +98,7 @@ struct cn_control {
 	struct cn_manage manage;
 	struct cn_watcher watcher;
 	struct cn_notice_socket notices;
+	struct cn_notice_socket standby_notices;
 	struct cn_watch_probes watch_probes;
 	struct cn_rekey rekey;
 	struct cn_conf_key

@@ -57,6 +57,8 @@ static const struct {
 	REFUSED("rdma.rx_drop_auth", OTHER_KEY,
 		"sealed with another key, crypto_cipher or crypto_hash; "
 		"the log names the node"),
+	REFUSED("rdma.link1.rx_drop_auth", OTHER_KEY,
+		"on link 1, not sealed with the cluster's key"),
 	PACKETS("core.tx_dropped", "not sent, the transmit queue was full"),
 	PACKETS("core.to_control_dropped", "the control thread's queue was full"),
 	PACKETS("transport.tx_errors", "the send call failed"),

@@ -261,7 +261,7 @@ static void collect_knet_links(const struct cn_status_source *src, struct cn_sta
 		s->knet[n - s->node][row->link] = (struct cn_status_knet_link){.enabled = 1,
 			.connected = row->up,
 			.carries_data = row->up && row->carries_data,
-			.port = src->conf->link[row->link].port,
+			.port = cn_conf_is_knet(src->conf) ? src->conf->link[row->link].port : 0,
 			.mtu = (uint16_t)CN_MIN(row->ip_mtu, UINT16_MAX),
 			.rtt_us = row->rtt_us,
 			.down_count = row->down_count};
@@ -424,5 +424,9 @@ void cn_status_collect_ring(struct cn_status_source *src, const struct cn_instal
 
 bool cn_status_collect_link_up(const struct cn_status_source *src, unsigned link)
 {
+	if (src->conf->totem.transport == CN_CONF_RDMA && src->conf->link[1].has_addresses) {
+		return cn_stats_page_value(src->counters,
+			       link == 0 ? "rdma.link_up" : "rdma.link1.link_up", 0) != 0;
+	}
 	return link_flag(src, link, "link_up", src->link_up);
 }

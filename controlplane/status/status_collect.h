@@ -26,8 +26,9 @@ struct cn_status_source {
 	const struct cn_ipc_stats *ipc;
 	const struct cn_hearing *hearing;
 	const struct cn_recent *recent;
-	const struct cn_snapshot *snapshot;  /**< the failure detector's latest */
-	const struct cn_links_report *links; /**< the transport's latest; NULL unless it is knet */
+	const struct cn_snapshot *snapshot; /**< the failure detector's latest */
+	const struct cn_links_report
+		*links; /**< the transport's latest; NULL: it probes no links */
 	struct cn_matrix_history *history;
 	const char *version; /**< of the daemon */
 	const char *memory;  /**< description of what was allocated */

@@ -27,13 +27,13 @@ enum cn_status_key {
 	CN_STATUS_KEY_LAGGING /**< a key change waits for it */
 };
 
-/** One of knet's links from the local node to another. */
+/** One of knet's links, or of RDMA's two, from the local node to another. */
 struct cn_status_knet_link {
 	uint8_t enabled;      /**< both nodes have an address on it; else the rest is 0 */
 	uint8_t connected;    /**< pings are answered */
 	uint8_t carries_data; /**< the link mode has chosen it */
 	uint8_t key;          /**< enum cn_status_key; the same on all links of a node */
-	uint16_t port;        /**< UDP port */
+	uint16_t port;        /**< UDP port; 0: the link is RDMA's */
 	uint16_t mtu;         /**< of the path, with the IP header [bytes]; 0: not measured yet */
 	uint32_t rtt_us;      /**< mean round-trip time of pings; 0: not measured yet */
 	uint32_t down_count;  /**< how often it was up and went down */

@@ -49,7 +49,13 @@ static void check_down(const struct cn_status *s, uint32_t link, struct cn_findi
 			port = l->port;
 		}
 	}
-	if (unreached.n != 0) {
+	if (unreached.n != 0 && port == 0) {
+		cn_findings_add(f, "link",
+			"Link %u to %s is down: pings get no answer. Check its cables and "
+			"switches, and that "
+			"`coronet rdma status` shows its port at both ends.",
+			link, cn_status_text_nodes(&unreached).text);
+	} else if (unreached.n != 0) {
 		cn_findings_add(f, "link",
 			"Link %u to %s is down: pings get no answer. Check its interfaces, cables "
 			"and switches, and that firewalls pass UDP port %u.",

@@ -21,6 +21,8 @@
 #define PORT_DIR  RDMA_DIR "/%s/ports/%u"
 /** Memory that a port locks with the usual settings, and some more [bytes]. */
 #define LOCKED_MIN (32u << 20)
+/** With two links the buffers of both ports are registered with each, and count twice. */
+#define LOCKED_MIN_TWO (3 * LOCKED_MIN)
 /** Amazon's PCI vendor id. */
 #define VENDOR_EFA "0x1d0f"
 /** Bytes of a device's name, as in the kernel. */
@@ -30,19 +32,37 @@
 #define TABLE_MAX 1024u
 
 struct port {
+	unsigned link;
 	char device[NAME_BYTES];
 	unsigned number;
 };
 
 struct cn_doctor_rdma cn_doctor_rdma_of(const struct cn_conf *c)
 {
-	struct cn_doctor_rdma r = {.conf = &c->rdma, .address = c->link[0].bind};
+	struct cn_doctor_rdma r = {.conf = &c->rdma};
 
-	memcpy(r.interface, cn_conf_interface_of(&r.address).name, sizeof r.interface);
+	for (unsigned i = 0; i < CN_CONF_PORTS && c->link[i].has_addresses; i++) {
+		r.link[i].address = c->link[i].bind;
+		memcpy(r.link[i].interface, cn_conf_interface_of(&c->link[i].bind).name,
+			IF_NAMESIZE);
+	}
 	if (cn_registry_load("rdma", r.no_module, sizeof r.no_module) != NULL) {
 		r.no_module[0] = '\0';
 	}
 	return r;
+}
+
+static unsigned count_links(const struct cn_doctor *x)
+{
+	return x->p->rdma->link[1].address.sa.sa_family != AF_UNSPEC ? 2 : 1;
+}
+
+/** @return what a finding about a port begins with */
+static const char *subject(const struct cn_doctor *x, const struct port *p)
+{
+	static const char *const links[CN_CONF_PORTS] = {"RDMA: link 0", "RDMA: link 1"};
+
+	return count_links(x) == 1 ? "RDMA" : links[p->link];
 }
 
 /** Calls `is` for the names in a folder. @param ret [NAME_BYTES]. @return false: it takes none */
@@ -82,13 +102,14 @@ static bool read_gid(const struct cn_doctor *x, const struct port *p, unsigned i
 }
 
 /** @return bytes of the hardware address of the node's interface */
-static size_t read_hardware(const struct cn_doctor *x, uint8_t ret[20])
+static size_t read_hardware(const struct cn_doctor *x, const struct port *p, uint8_t ret[20])
 {
 	char line[CN_DOCTOR_LINE];
 	char *at = line;
 	size_t n = 0;
 
-	(void)cn_doctor_read(x, line, "/sys/class/net/%s/address", x->p->rdma->interface);
+	(void)cn_doctor_read(
+		x, line, "/sys/class/net/%s/address", x->p->rdma->link[p->link].interface);
 	while (n < 20 && *at != '\0') {
 		ret[n++] = (uint8_t)strtoul(at, &at, 16);
 		at += *at == ':';
@@ -107,10 +128,10 @@ static bool is_iwarp(const struct cn_doctor *x, const char *device)
 /** RoCE makes a GID of each address. The others' first GID has a part of the hardware address. */
 static bool has_address(const struct cn_doctor *x, const struct port *p)
 {
-	const union cn_conf_sockaddr *a = &x->p->rdma->address;
+	const union cn_conf_sockaddr *a = &x->p->rdma->link[p->link].address;
 	uint8_t wanted[16] = {[10] = 0xff, [11] = 0xff};
 	uint8_t hardware[20];
-	size_t len = read_hardware(x, hardware);
+	size_t len = read_hardware(x, p, hardware);
 	uint8_t gid[16];
 
 	if (len == sizeof hardware) { /* IPoIB */
@@ -155,14 +176,15 @@ static bool is_efa(const struct cn_doctor *x, const char *name, void *env)
 	       strcmp(vendor, VENDOR_EFA) == 0;
 }
 
-static void say_no_port(struct cn_doctor *x)
+static void say_no_port(struct cn_doctor *x, const struct port *p)
 {
 	char address[INET6_ADDRSTRLEN];
 	char name[NAME_BYTES];
 
 	if (!find_name(x, RDMA_DIR, name, NULL, NULL)) {
 		cn_doctor_say(x, false,
-			"RDMA: no device: load its driver; `rdma link` lists the devices");
+			"%s: no device: load its driver; `rdma link` lists the devices",
+			subject(x, p));
 	} else if (find_name(x, RDMA_DIR, name, is_efa, NULL)) {
 		cn_doctor_say(x, false,
 			"RDMA: %s is an Elastic Fabric Adapter, which has no reliable connections: "
@@ -170,9 +192,11 @@ static void say_no_port(struct cn_doctor *x)
 			name);
 	} else {
 		cn_doctor_say(x, false,
-			"RDMA: no RDMA device has this node's address %s: put it on the network "
+			"%s: no RDMA device has this node's address %s: put it on the network "
 			"interface of an RDMA port, which `rdma link` names",
-			cn_conf_addr_text(&x->p->rdma->address, address, sizeof address));
+			subject(x, p),
+			cn_conf_addr_text(
+				&x->p->rdma->link[p->link].address, address, sizeof address));
 	}
 }
 
@@ -192,6 +216,7 @@ static bool has_pkey(const struct cn_doctor *x, const struct port *p, int32_t pk
 	return false;
 }
 
+/** The keys that are about link 0 alone. */
 static void check_settings(struct cn_doctor *x, const struct port *p)
 {
 	const struct cn_conf_rdma *c = x->p->rdma->conf;
@@ -213,11 +238,17 @@ static void check_settings(struct cn_doctor *x, const struct port *p)
 			"RDMA: port %u of %s has no GID at rdma.gid_index %d: leave that key out",
 			p->number, p->device, c->gid_index);
 	}
+}
+
+static void check_partition(struct cn_doctor *x, const struct port *p)
+{
+	const struct cn_conf_rdma *c = x->p->rdma->conf;
+
 	if (c->pkey >= 0 && !has_pkey(x, p, c->pkey)) {
 		cn_doctor_say(x, false,
-			"RDMA: port %u of %s has no partition key 0x%04x: the subnet manager "
+			"%s: port %u of %s has no partition key 0x%04x: the subnet manager "
 			"assigns them",
-			p->number, p->device, (unsigned)c->pkey);
+			subject(x, p), p->number, p->device, (unsigned)c->pkey);
 	}
 }
 
@@ -227,12 +258,13 @@ static void check_state(struct cn_doctor *x, const struct port *p)
 
 	if (cn_doctor_read(x, state, PORT_DIR "/state", p->device, p->number) &&
 		strstr(state, "ACTIVE") == NULL) {
-		cn_doctor_say(x, false,
-			"RDMA: port %u of %s is not active (%s): check its cable and switch port",
-			p->number, p->device, state);
+		cn_doctor_say(x, false, "%s: port %u of %s is not active (%s): %s", subject(x, p),
+			p->number, p->device, state,
+			strstr(state, "INIT") != NULL ? "its fabric needs a subnet manager"
+						      : "check its cable and switch port");
 	} else {
-		cn_doctor_say(x, true, "RDMA: port %u of %s has this node's address", p->number,
-			p->device);
+		cn_doctor_say(x, true, "%s: port %u of %s has this node's address", subject(x, p),
+			p->number, p->device);
 	}
 }
 
@@ -312,7 +344,7 @@ static void locked_memory(struct cn_doctor *x)
 {
 	uint64_t bytes = x->p->process.lockable;
 
-	if (bytes >= LOCKED_MIN) {
+	if (bytes >= (count_links(x) == 1 ? LOCKED_MIN : LOCKED_MIN_TWO)) {
 		cn_doctor_say(x, true, "RDMA: this process may lock enough memory");
 	} else {
 		cn_doctor_say(x, false,
@@ -322,9 +354,38 @@ static void locked_memory(struct cn_doctor *x)
 	}
 }
 
+/** Finds the port of p's link, and checks it. @return false: there is none */
+static bool check_port(struct cn_doctor *x, struct port *p)
+{
+	if (!find_name(x, RDMA_DIR, p->device, device_has_address, p)) {
+		say_no_port(x, p);
+		return false;
+	}
+	check_state(x, p);
+	if (p->link == 0) {
+		check_settings(x, p);
+	}
+	check_partition(x, p);
+	check_family(x, p->device);
+	check_verbs(x, p);
+	return true;
+}
+
+static void check_redundancy(struct cn_doctor *x, const struct port *a, const struct port *b)
+{
+	if (strcmp(a->device, b->device) == 0 && a->number == b->number) {
+		cn_doctor_say(x, false,
+			"RDMA: both links are on port %u of %s, and fail together: put ring1_addr "
+			"on another port",
+			a->number, a->device);
+	}
+}
+
 void cn_doctor_rdma(struct cn_doctor *x)
 {
-	struct port p;
+	struct port first = {.link = 0};
+	struct port second = {.link = 1};
+	bool has_first;
 
 	if (x->p->rdma->no_module[0] != '\0') {
 		cn_doctor_say(x, false, "RDMA: %s", x->p->rdma->no_module);
@@ -334,13 +395,9 @@ void cn_doctor_rdma(struct cn_doctor *x)
 	} else {
 		may_open(x, "rdma_cm");
 	}
-	if (find_name(x, RDMA_DIR, p.device, device_has_address, &p)) {
-		check_state(x, &p);
-		check_settings(x, &p);
-		check_family(x, p.device);
-		check_verbs(x, &p);
-	} else {
-		say_no_port(x);
+	has_first = check_port(x, &first);
+	if (count_links(x) == 2 && check_port(x, &second) && has_first) {
+		check_redundancy(x, &first, &second);
 	}
 	locked_memory(x);
 }

@@ -11,12 +11,15 @@
 
 #include <net/if.h>
 
-/** What the configuration asks of the port. */
+/** What the configuration asks of the ports. */
 struct cn_doctor_rdma {
 	const struct cn_conf_rdma *conf;
-	union cn_conf_sockaddr address; /**< of this node */
-	char interface[IF_NAMESIZE];    /**< that has it; empty: none */
-	char no_module[512];            /**< why the transport cannot be loaded; empty: it can */
+	struct cn_doctor_rdma_link {
+		union cn_conf_sockaddr
+			address;             /**< of this node; family 0: there is no such link */
+		char interface[IF_NAMESIZE]; /**< that has it; empty: none */
+	} link[CN_CONF_PORTS];
+	char no_module[512]; /**< why the transport cannot be loaded; empty: it can */
 };
 
 /** @return what a configuration asks; valid as long as that. @role control */

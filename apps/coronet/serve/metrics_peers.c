@@ -42,11 +42,11 @@ static const struct family {
 		"Bytes of the node's messages that were delivered here since it joined."},
 	[GCM] = {"peer_gcm", "With crypto_gcm: 1 if data to the node is encrypted with AES-GCM."},
 	[LINK_UP] = {"link_up", "1 if the node is reached over the link."},
-	[LINK_ACTIVE] = {"link_active", "1 if knet sends data over the link."},
-	[LINK_RTT] = {"link_rtt_seconds", "Mean round-trip time of knet's pings."},
+	[LINK_ACTIVE] = {"link_active", "1 if data is sent over the link."},
+	[LINK_RTT] = {"link_rtt_seconds", "Mean round-trip time of the link's pings."},
 	[LINK_MTU] = {"link_mtu_bytes", "Path MTU of the link, with the IP header."},
 	[LINK_FAILURES] = {"link_failures_total", "Times that the link went down."},
-	[LINK_LOSS] = {"link_loss_ratio", "Share of knet's last pings that were lost."},
+	[LINK_LOSS] = {"link_loss_ratio", "Share of the link's last pings that were lost."},
 };
 
 static double node_value(const struct subject *s, ptrdiff_t family)

@@ -316,6 +316,10 @@ static void print_network_step(const struct cn_init_conf *c)
 		puts("  - On each node, correct `device` if another interface has its address. "
 		     "The\n"
 		     "    host keeps the interface, but its firewall does not see the ring.");
+	} else if (cn_init_conf_uses(c, "rdma") && n_links > 1) {
+		printf("  - Make sure that each node's addresses are those of two RDMA ports, and\n"
+		       "    open UDP ports %u and %u there for the report of a daemon's end.\n",
+			FIRST_PORT, FIRST_PORT + 1);
 	} else if (cn_init_conf_uses(c, "rdma")) {
 		printf("  - Make sure that each node's address is that of its RDMA port, and open\n"
 		       "    UDP port %u there for the report of a daemon's end.\n",

@@ -35,7 +35,7 @@ static const struct cn_init_transport transports[] = {
 	{"udpu", 1, false},
 	{"udp", 1, false},
 	{"dpdk", CN_CONF_PORTS, true},
-	{"rdma", 1, true},
+	{"rdma", CN_CONF_PORTS, true},
 };
 
 bool cn_init_conf_refuse(const char *format, ...)

@@ -8,6 +8,7 @@
 #include "apps/coronet/stats/xstats_output.h"
 #include "apps/coronet/status/dpdk_ports.h"
 #include "apps/coronet/status/json.h"
+#include "apps/coronet/status/links_output.h"
 #include "apps/coronet/status/rdma_status.h"
 #include "controlplane/status/status_page.h"
 #include "rings/base/key_name.h"
@@ -152,6 +153,21 @@ int cn_cmd_dpdk(int argc, char **argv)
 	return ports ? print_ports(page, json) : print_stats(page, port, json);
 }
 
+/** Prints which link reaches each node, and which carries the data. */
+static int print_links(void)
+{
+	static struct cn_status status;
+	char why[256];
+
+	if (cn_pages_read_status(&pages, &status, why, sizeof why) != 0) {
+		(void)fprintf(stderr, "coronet rdma: %s\n", why);
+		return CN_CMD_FAILED;
+	}
+	(void)putchar('\n');
+	cn_links_output_print(&status, CN_DETAIL_ALL, stdout);
+	return CN_CMD_OK;
+}
+
 int cn_cmd_rdma(int argc, char **argv)
 {
 	const char *verb = argc > 1 ? argv[1] : "";
@@ -172,5 +188,5 @@ int cn_cmd_rdma(int argc, char **argv)
 		(void)fputs("coronet rdma: the daemon's transport is not rdma\n", stderr);
 		return CN_CMD_FAILED;
 	}
-	return CN_CMD_OK;
+	return status && cn_rdma_status_has_two_links(page) ? print_links() : CN_CMD_OK;
 }

@@ -12,6 +12,7 @@
 
 #define PREFIX "rdma."
 #define DEVICE "rdma.device."
+#define LINK_1 "rdma.link1."
 #define PEER   "rdma.peer."
 /** Counters of what was lost or refused. */
 static const char *const troubles[] = {"rdma.tx_drop_", "rdma.rx_drop_", "rdma.wc_",
@@ -116,15 +117,12 @@ static bool is_trouble(const char *name)
 	return false;
 }
 
-bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
+static void print_port(const struct cn_stats_page *p, bool with_peers, FILE *out)
 {
 	static const char *const kinds[] = {"InfiniBand", "RoCE", "iWARP"};
 	uint64_t kind = value(p, "ethernet");
 	bool any = false;
 
-	if (cn_stats_page_find(p, PREFIX "link_up") == NULL) {
-		return false;
-	}
 	(void)fputs("port", out);
 	print_device(p, out);
 	(void)fprintf(out, ": %s, %s, GID ", value(p, "link_up") != 0 ? "up" : "down",
@@ -148,7 +146,9 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 	}
 	(void)fprintf(out, "nodes: %" PRIu64 " of %" PRIu64 " connected\n", value(p, "connected"),
 		value(p, "peers"));
-	print_peers(p, out);
+	if (with_peers) {
+		print_peers(p, out);
+	}
 	if (value(p, "bulk_connected") != 0 || value(p, "tx_unbundled") != 0) {
 		(void)fprintf(out,
 			"replicas' streams: bulk connections to %" PRIu64 " nodes; %" PRIu64
@@ -165,6 +165,42 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 		}
 	}
 	(void)fputs(any ? "\n" : "", out);
+}
+
+/** Copies the values of link 1 to an empty page, under the names that link 0 has. */
+static void copy_link_1(const struct cn_stats_page *p, struct cn_stats_page *ret)
+{
+	for (uint32_t i = 0; i < values_in(p); i++) {
+		if (begins(p->stat[i].name, LINK_1)) {
+			(void)snprintf(ret->stat[ret->n].name, CN_STATS_NAME_MAX, PREFIX "%.*s",
+				(int)(CN_STATS_NAME_MAX - strlen(LINK_1)),
+				p->stat[i].name + strlen(LINK_1));
+			ret->stat[ret->n++].value = read_at(p, i);
+		}
+	}
+}
+
+bool cn_rdma_status_has_two_links(const struct cn_stats_page *p)
+{
+	return cn_stats_page_find(p, LINK_1 "link_up") != NULL;
+}
+
+bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
+{
+	struct cn_stats_page link_1 = {0};
+
+	if (cn_stats_page_find(p, PREFIX "link_up") == NULL) {
+		return false;
+	}
+	if (!cn_rdma_status_has_two_links(p)) {
+		print_port(p, true, out);
+		return true;
+	}
+	copy_link_1(p, &link_1);
+	(void)fputs("link 0:\n", out);
+	print_port(p, false, out);
+	(void)fputs("\nlink 1:\n", out);
+	print_port(&link_1, false, out);
 	return true;
 }
 
@@ -177,7 +213,7 @@ bool cn_rdma_status_print_stats(const struct cn_stats_page *p, FILE *out)
 		const char *name = p->stat[i].name;
 		uint64_t v = read_at(p, i);
 		if (v != 0 && begins(name, PREFIX) && !begins(name, PEER) &&
-			!begins(name, DEVICE)) {
+			!begins(name, DEVICE) && !begins(name, LINK_1 "device.")) {
 			(void)fprintf(out, "%-24.*s %" PRIu64 "\n",
 				(int)(CN_STATS_NAME_MAX - strlen(PREFIX)), name + strlen(PREFIX),
 				v);

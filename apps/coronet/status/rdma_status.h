@@ -12,8 +12,11 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+/** @return whether the daemon has a second RDMA link. @role any */
+bool cn_rdma_status_has_two_links(const struct cn_stats_page *p);
+
 /**
- * Prints the port's state, its queues, drops and errors, and a line per peer.
+ * Prints each port's state, its queues, drops and errors; with one link also a line per peer.
  *
  * @param page page
  * @param out  where to

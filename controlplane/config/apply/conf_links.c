@@ -4,6 +4,7 @@
  */
 #include "controlplane/config/apply/conf_links.h"
 
+#include "controlplane/config/apply/conf_rdma_links.h"
 #include "rings/base/key_name.h"
 
 #include <arpa/inet.h>
@@ -151,7 +152,8 @@ static void check_knet_only(struct cn_conf_job *j)
 static bool refuse_extra_links(struct cn_conf_job *j)
 {
 	enum cn_conf_transport t = j->c->totem.transport;
-	unsigned i = t == CN_CONF_KNET ? CN_CONF_LINKS : t == CN_CONF_DPDK ? CN_CONF_PORTS : 1;
+	bool has_ports = t == CN_CONF_DPDK || t == CN_CONF_RDMA;
+	unsigned i = t == CN_CONF_KNET ? CN_CONF_LINKS : has_ports ? CN_CONF_PORTS : 1;
 
 	while (i < CN_CONF_LINKS && !j->c->link[i].configured) {
 		i++;
@@ -164,7 +166,7 @@ static bool refuse_extra_links(struct cn_conf_job *j)
 		"link's interface section, or use knet, which replaces the redundant rings of "
 		"Corosync 2: transport: knet, link_mode instead of rrp_mode, linknumber instead "
 		"of ringnumber, and a name for each node",
-		i, t == CN_CONF_DPDK ? "links 0 and 1" : "link 0", i);
+		i, has_ports ? "links 0 and 1" : "link 0", i);
 	return true;
 }
 
@@ -281,7 +283,7 @@ void cn_conf_links_finish(struct cn_conf_job *j)
 		return;
 	}
 	check_knet_only(j);
-	if (refuse_extra_links(j)) {
+	if (!cn_conf_rdma_links_check(j) || refuse_extra_links(j)) {
 		return;
 	}
 	check_counts(j);
@@ -292,4 +294,5 @@ void cn_conf_links_finish(struct cn_conf_job *j)
 			set_group(j, i);
 		}
 	}
+	cn_conf_rdma_links_check_groups(j);
 }

@@ -80,3 +80,8 @@ union cn_conf_sockaddr cn_conf_watch_addr(const struct cn_conf *c, const struct 
 	}
 	return a;
 }
+
+union cn_conf_sockaddr cn_conf_watch_standby(const struct cn_conf *c, const struct cn_conf_node *n)
+{
+	return c->totem.transport == CN_CONF_RDMA ? n->ring[1].sa : (union cn_conf_sockaddr){0};
+}

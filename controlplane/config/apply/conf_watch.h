@@ -20,4 +20,11 @@ void cn_conf_watch_apply(struct cn_conf_job *j);
  */
 union cn_conf_sockaddr cn_conf_watch_addr(const struct cn_conf *c, const struct cn_conf_node *n);
 
+/**
+ * @return with RDMA the node's ring1_addr and that link's port, so that a notice outlasts the loss
+ *   of a fabric; family 0: it has none
+ * @role any
+ */
+union cn_conf_sockaddr cn_conf_watch_standby(const struct cn_conf *c, const struct cn_conf_node *n);
+
 #endif

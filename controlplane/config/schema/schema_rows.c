@@ -82,7 +82,9 @@ const struct cn_schema_section cn_schema_sections[] = {
 		"One port of the `dpdk` section. Written as `port { linknumber: N ... }`. Port "
 		"N is link N, so the nodes need a `ringN_addr`."},
 	{"rdma", "Coronet's own: the transport over RDMA verbs (InfiniBand, RoCE), `transport: "
-		 "rdma`. It uses the port that has the node's `ring0_addr`."},
+		 "rdma`. It uses the port that has the node's `ring0_addr`, and that of "
+		 "`ring1_addr` as a standby. `device`, `port` and `gid_index` are about link 0, "
+		 "the other keys about both."},
 };
 const size_t cn_schema_sections_n = CN_ARRAY_LEN(cn_schema_sections);
 

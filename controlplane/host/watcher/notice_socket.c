@@ -17,6 +17,12 @@
 #define BURST        32u
 #define LOG_INTERVAL CN_SEC(60)
 
+static union cn_conf_sockaddr address_of(
+	const struct cn_notice_socket *s, const struct cn_conf *conf, const struct cn_conf_node *n)
+{
+	return s->conf.is_standby ? cn_conf_watch_standby(conf, n) : cn_conf_watch_addr(conf, n);
+}
+
 static int watch(const struct cn_notice_socket *s, int op, uint32_t events)
 {
 	return epoll_ctl(s->conf.epfd, op, s->fd,
@@ -65,7 +71,7 @@ void cn_notice_socket_start(struct cn_notice_socket *s, const struct cn_notice_s
 
 void cn_notice_socket_poll(struct cn_notice_socket *s, const struct cn_conf *conf)
 {
-	const union cn_conf_sockaddr local = cn_conf_watch_addr(conf, &conf->nodes[conf->local]);
+	const union cn_conf_sockaddr local = address_of(s, conf, &conf->nodes[conf->local]);
 
 	if (s->conf.channel == NULL) {
 		return;
@@ -84,10 +90,11 @@ void cn_notice_socket_poll(struct cn_notice_socket *s, const struct cn_conf *con
 }
 
 /** @return NULL if the datagram is a notice that counts; else why not */
-static const char *judge(const struct cn_rekey *keys, const struct cn_conf *conf,
+static const char *judge(const struct cn_notice_socket *s, const struct cn_conf *conf,
 	const struct cn_crypto_buf *datagram, const union cn_conf_sockaddr *from,
 	struct cn_ended *ret)
 {
+	const struct cn_rekey *keys = s->conf.keys;
 	const struct cn_conf_node *node;
 	union cn_conf_sockaddr expected;
 
@@ -101,7 +108,7 @@ static const char *judge(const struct cn_rekey *keys, const struct cn_conf *conf
 	if (node == NULL) {
 		return "its node is not in the nodelist";
 	}
-	expected = cn_conf_watch_addr(conf, node);
+	expected = address_of(s, conf, node);
 	return cn_conf_addr_equal(&expected, from) ? NULL : "that is not its node's watch address";
 }
 
@@ -112,7 +119,7 @@ static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 {
 	char text[INET6_ADDRSTRLEN];
 	struct cn_ended m = {.incarnation = ~(uint64_t)CN_ENDED_PROBE};
-	const char *why = judge(s->conf.keys, conf, datagram, from, &m);
+	const char *why = judge(s, conf, datagram, from, &m);
 
 	if (why == NULL) {
 		/* If the channel is full, the next copy of the notice tries again. */
@@ -130,7 +137,7 @@ static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 
 void cn_notice_socket_read(struct cn_notice_socket *s, const struct cn_conf *conf, cn_ns now)
 {
-	for (uint32_t i = 0; i < BURST && s->budget != 0; i++) {
+	for (uint32_t i = 0; i < BURST && s->fd >= 0 && s->budget != 0; i++) {
 		uint8_t data[CN_NOTICE_WIRE_MAX + 1]; /* so a longer datagram stays too long */
 		union cn_conf_sockaddr from = {0};
 		const ssize_t len =

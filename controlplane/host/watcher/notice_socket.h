@@ -18,6 +18,7 @@ struct cn_notice_socket_conf {
 	struct cn_channel *channel; /**< gets a CN_CMD_ENDED for each notice */
 	int epfd;                   /**< reports `tag` when cn_notice_socket_read() is due */
 	uint32_t tag;
+	bool is_standby; /**< it has the address of cn_conf_watch_standby() */
 };
 
 /** Zeroed: it is not started, and the calls do nothing. */

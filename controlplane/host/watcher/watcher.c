@@ -106,6 +106,10 @@ static void seal(const struct cn_rekey *keys, const struct cn_conf *conf, uint64
 	cn_ended_encode(&ended, message);
 	if (cn_conf_is_knet(conf)) {
 		ret->ring_len = cn_knet_notice_seal(&from, message, sizeof message, ret->ring);
+	} else if (conf->totem.transport == CN_CONF_RDMA) { /* for cn_conf_watch_standby() */
+		_Static_assert(sizeof ret->ring >= sizeof ret->watch, "the notice fits");
+		memcpy(ret->ring, ret->watch, ret->watch_len);
+		ret->ring_len = ret->watch_len;
 	} else {
 		memcpy(ret->ring, message, sizeof message);
 		ret->ring_len = sizeof message;
@@ -163,6 +167,9 @@ void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 	seal(w->conf.keys, conf, w->conf.incarnation, &m->datagrams);
 	seal(w->conf.keys, conf, CN_ENDED_PROBE, &w->probe);
 	fill_watch_link(w, conf, m);
+	if (cn_conf_watch_standby(conf, &conf->nodes[conf->local]).sa.sa_family != AF_UNSPEC) {
+		fill_link(w, conf, 1, m);
+	}
 	for (uint32_t link = 0; link < CN_CONF_LINKS && w->conf.uses_links; link++) {
 		if (link == 0 || conf->link[link].has_addresses) {
 			fill_link(w, conf, link, m);

@@ -58,6 +58,9 @@ def rdma(args):
     need(args, "rdma")
     text, _ = Folder(args).written("--transport", "rdma", *ONE_LINK)
     expect("transport: rdma" in text and "crypto_cipher: aes256" in text, text)
+    text, said = Folder(args).written("--transport", "rdma", "a=10.0.0.1,10.0.1.1",
+                                      "b=10.0.0.2,10.0.1.2")
+    expect("ring1_addr: 10.0.1.2" in text and "5405 and 5406" in said, text + said)
 
 
 if __name__ == "__main__":

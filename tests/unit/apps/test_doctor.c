@@ -418,8 +418,8 @@ static struct cn_doctor_patient rdma_host(void)
 {
 	rdma_conf = (struct cn_conf_rdma){.gid_index = -1, .pkey = -1};
 	rdma = (struct cn_doctor_rdma){.conf = &rdma_conf,
-		.address.in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a000001)},
-		.interface = "eth0"};
+		.link[0].address.in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a000001)},
+		.link[0].interface = "eth0"};
 	put("/dev/infiniband/rdma_cm", "");
 	put("/dev/infiniband/uverbs1", "");
 	put("/etc/libibverbs.d/mlx5.driver", "");
@@ -436,6 +436,27 @@ static struct cn_doctor_patient rdma_host(void)
 	put(MLX5 "/ports/2/pkeys/0", "0xffff");
 	return (struct cn_doctor_patient){
 		.root = root, .rdma = &rdma, .process.lockable = UINT64_MAX};
+}
+
+static void cn_doctor_examine__two_rdma_links__each_port(void **state)
+{
+	struct cn_doctor_patient p = rdma_host();
+
+	(void)state;
+	rdma_conf.port = 2;
+	rdma.link[1] = rdma.link[0];
+	rdma.link[1].address.in.sin_addr.s_addr = htonl(0x0a000101);
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "link 1: no RDMA device has this node's address 10.0.1.1"));
+	put(MLX5 "/ports/2/gids/1", "::ffff:10.0.1.1");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "both links are on port 2"));
+	put(MLX5 "/ports/1/gids/0", "::ffff:10.0.1.1");
+	assert_int_equal(examine(&p), 0);
+	put(MLX5 "/ports/1/state", "2: INIT");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "link 1: port 1 of mlx5_1 is not active"));
+	assert_non_null(strstr(said, "subnet manager"));
 }
 
 static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
@@ -698,6 +719,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
+		ON_A_HOST(cn_doctor_examine__two_rdma_links__each_port),
 		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),
 		ON_A_HOST(cn_doctor_examine__large_cluster__limits_to_raise),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),

@@ -188,12 +188,32 @@ static void cn_rdma_status_print_stats__port__without_zeros_and_peers(void **sta
 	assert_null(strstr(said, "peer.4"));
 }
 
+static void cn_rdma_status_print__two_links_fall_back__each_says_why(void **state)
+{
+	(void)state;
+	add("group_fallbacks", 1);
+	add("link1.link_up", 1);
+	add("link1.device.mlx5_1", 2);
+	add("link1.group", 1);
+	add("link1.connected", 3);
+	add("link1.group_fallbacks", 2);
+	add("link1.cm_lost", 4);
+	print();
+	assert_non_null(strstr(said, "link 0:\nport: up, RoCE"));
+	assert_non_null(strstr(said, "connections, because the multicast group is not joined"));
+	assert_non_null(strstr(said, "connected\n\nlink 1:\nport 2 of mlx5_1: up, InfiniBand"));
+	assert_non_null(strstr(said, "data by connections to 2 of 3 nodes"));
+	assert_non_null(strstr(said, "trouble: cm_lost 4\n"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(cn_rdma_status_print__port__its_state_and_queues, fill),
 		cmocka_unit_test_setup(cn_rdma_status_print__infiniband_with_group__says_so, fill),
 		cmocka_unit_test_setup(cn_rdma_status_print__peers__a_line_each, fill),
+		cmocka_unit_test_setup(
+			cn_rdma_status_print__two_links_fall_back__each_says_why, fill),
 		cmocka_unit_test_setup(cn_rdma_status_print__device__named, fill),
 		cmocka_unit_test_setup(
 			cn_rdma_status_print__trouble__counters_that_are_not_zero, fill),

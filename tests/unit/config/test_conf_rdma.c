@@ -25,6 +25,12 @@
 	"nodelist {\nnode {\nring0_addr: 10.1.1.1\nnodeid: 1\n}\nnode {\nring0_addr: " \
 	"10.1.1.9\nnodeid: 2\n}\n}\n"
 #define RDMA(items) TOTEM NODES "rdma {\n" items "}\n"
+/* The addresses of node 2 begin on line 16. */
+#define TWO_LINKS(of_2)                                                                     \
+	TOTEM "nodelist {\nnode {\nring0_addr: 10.1.1.1\nring1_addr: 10.1.2.1\nnodeid: 1\n" \
+	      "name: a\n}\nnode {\nnodeid: 2\nname: b\n" of_2 "}\n}\n"
+#define RING_0 "ring0_addr: 10.1.1.9\n"
+#define RING_1 "ring1_addr: 10.1.2.9\n"
 
 static int apply(const char *text, struct cn_conf_diags *d, struct cn_conf *c)
 {
@@ -135,6 +141,15 @@ static void rdma__wrong__line_and_remedy(void **state)
 		{RDMA("ack_timeout: 23\n"), 17, "22"},
 		{RDMA("retry_count: 0\n"), 17, "1"},
 		{RDMA("retry_count: 7\n"), 17, "6"},
+		{TWO_LINKS(RING_0), 16, "node 2 has no address on link 1"},
+		{TWO_LINKS(RING_1), 16, "node 2 has no address on link 0"},
+		{TWO_LINKS(RING_0 "ring1_addr: 10.1.1.9\n"), 17, "node 2 has the same address"},
+		{TWO_LINKS(RING_0 RING_1 "ring2_addr: 10.1.3.9\n"), 18,
+			"node 2 has an address on link 2"},
+		{TWO_LINKS(RING_0 RING_1) "totem {\nlink_mode: active\n}\n", 21, "must be passive"},
+		{TWO_LINKS(RING_0 RING_1) "totem {\ninterface {\nlinknumber: 1\n"
+					  "mcastaddr: 239.192.6.22\n}\n}\n",
+			23, "same multicast group"},
 		{NAMELESS NODES "rdma {\ndata: multicast\n}\n", 3, "totem.cluster_name"},
 	};
 

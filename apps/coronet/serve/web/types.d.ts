@@ -38,7 +38,7 @@ interface Link {
   address: string;
   state: string;
   up: boolean;
-  /** Only with knet. */
+  /** Only with knet, or two RDMA links. */
   connected?: boolean;
   rtt_us?: number;
   in_use?: boolean;

@@ -201,6 +201,13 @@ void bed_end(void)
 	assert_int_equal(fabric.n_open, 0);
 }
 
+void bed_manage(uint32_t node)
+{
+	for (uint32_t i = 0; i < CN_RDMA_RAILS && bed[node - 1].rail[i] != NULL; i++) {
+		(void)cn_rdma_cm_step(&bed[node - 1].rail[i]->cm, bed_now);
+	}
+}
+
 void bed_turn(uint32_t turns)
 {
 	for (uint32_t k = 0; k < turns; k++) {
@@ -209,9 +216,9 @@ void bed_turn(uint32_t turns)
 			if (b->t == NULL) {
 				continue;
 			}
-			(void)cn_rdma_cm_step(&b->t->cm, bed_now);
-			b->n_got += bed_ops->rx(b->t, b->got + b->n_got, BED_GOT - b->n_got);
-			b->n_lost += bed_ops->lost(b->t, b->lost + b->n_lost, BED_GOT - b->n_lost);
+			bed_manage(i + 1);
+			b->n_got += b->ops->rx(b->t, b->got + b->n_got, BED_GOT - b->n_got);
+			b->n_lost += b->ops->lost(b->t, b->lost + b->n_lost, BED_GOT - b->n_lost);
 		}
 		fabric_tick();
 		bed_now += CN_MS(1);
@@ -307,8 +314,8 @@ uint32_t bed_connected(uint32_t node)
 {
 	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < bed[node - 1].t->n_peers; i++) {
-		n += bed[node - 1].t->peer[i].link != NULL;
+	for (uint32_t i = 0; i < bed[node - 1].rail[0]->n_peers; i++) {
+		n += bed[node - 1].rail[0]->peer[i].link != NULL;
 	}
 	return n;
 }

@@ -64,6 +64,8 @@ void bed_close(uint32_t node);
 void bed_end(void);
 /** A node dies without a goodbye of its own; what it had is freed. */
 void bed_kill(uint32_t node);
+/** Steps a node's connection managers. */
+void bed_manage(uint32_t node);
 /** Lets all nodes do what there is to do, `turns` times, 1 ms apart. */
 void bed_turn(uint32_t turns);
 /** Sends len bytes of a value from a node. @return as tx() */

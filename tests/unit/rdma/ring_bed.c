@@ -11,7 +11,6 @@
 
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
-#include "dataplane/transport/rdma/rdma_cm.h"
 #include "rings/base/stats_page.h"
 #include "tests/unit/rdma/ring_bed.h"
 #include "tests/unit/support/ring_defaults.h"
@@ -278,9 +277,7 @@ void ring_turn(cn_ns span)
 	for (uint32_t i = 0; i < RING_NODES; i++) {
 		struct ring_node *n = &ring[i];
 
-		for (uint32_t k = 0; k < CN_ARRAY_LEN(bed[i].rail) && bed[i].rail[k] != NULL; k++) {
-			(void)cn_rdma_cm_step(&bed[i].rail[k]->cm, bed_now);
-		}
+		bed_manage(i + 1);
 		(void)cn_core_step(n->core, bed_now);
 		if (n->persist != 0) {
 			uint64_t seq = n->persist;

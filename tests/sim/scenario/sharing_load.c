@@ -33,7 +33,7 @@ struct run {
 
 /** Sums over all nodes. */
 struct counts {
-	uint64_t frames, datagrams, drops;
+	uint64_t frames, datagrams, drops, unparked;
 	uint32_t rings;
 };
 
@@ -45,6 +45,7 @@ static struct counts count(const struct cn_sim *s)
 		const struct cn_totem_stats *stats = cn_core_totem_stats(s->node[i]->core);
 
 		sum.frames += stats->mcast_tx - stats->mcast_interleaved;
+		sum.unparked += stats->token_unparked;
 		sum.datagrams += s->node[i]->cpu.work.datagrams;
 	}
 	return sum;
@@ -133,8 +134,9 @@ static int by_time(const void *a, const void *b)
 	return (*(const cn_ns *)a > *(const cn_ns *)b) - (*(const cn_ns *)a < *(const cn_ns *)b);
 }
 
-/** Reads what the last node, which may have the slow port, has delivered since a time. */
-static void read_trace(const struct run *r, cn_ns since, struct cn_sharing_result *ret)
+/** Reads what the last node, which may have the slow port, has delivered since a time.
+ * @return the short messages, at least 1 */
+static uint32_t read_trace(const struct run *r, cn_ns since, struct cn_sharing_result *ret)
 {
 	const struct cn_trace *t = &r->sim->trace;
 	const uint32_t proc = r->sim->node[r->setup->n_nodes - 1]->proc;
@@ -160,6 +162,7 @@ static void read_trace(const struct run *r, cn_ns since, struct cn_sharing_resul
 	ret->max_us = (double)times.at[times.n - 1] / 1e3;
 	ret->mb_s = (double)bytes * 1e3 / (double)elapsed;
 	free(times.at);
+	return times.n;
 }
 
 void cn_sharing_play(const struct cn_sharing_setup *setup, enum cn_sharing_window window,
@@ -184,10 +187,12 @@ void cn_sharing_play(const struct cn_sharing_setup *setup, enum cn_sharing_windo
 	since = r.sim->now;
 	flood(&r, setup->frames);
 	after = count(r.sim);
-	read_trace(&r, since, ret);
+	ret->unparked = (double)(after.unparked - before.unparked) / read_trace(&r, since, ret);
 	ret->dropped = 100.0 * (double)(after.drops - before.drops) /
 		       (double)(after.datagrams - before.datagrams + 1);
 	ret->new_rings = after.rings - rings;
+	ret->gave_way =
+		cn_core_totem_stats(r.sim->node[0]->core)->congestion_limit == CN_WINDOW_SHARING;
 	if (window == CN_SHARING_CONTROLLED) {
 		cn_sim_check(r.sim);
 	}

@@ -35,6 +35,8 @@ struct cn_sharing_result {
 	double mb_s;           /**< of all floods */
 	double dropped;        /**< by the switch [% of the datagrams] */
 	uint32_t new_rings;
+	double unparked; /**< times that the parked token had to rotate, for each short message */
+	bool gave_way;   /**< node 1 kept its window small for short messages */
 	struct cn_check check; /**< the usual predicates */
 };
 

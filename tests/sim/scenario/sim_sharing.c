@@ -8,8 +8,9 @@
  *     0.9 of its rate.
  * J2  The switch drops at most 1 % of the datagrams, and no new ring forms.
  * J3  Random loss, a long path or a stalling member leaves a flood 0.8 of its uncontrolled rate.
- * J4  In a hot ring a short message is faster than with the small window. Floods alone keep 0.95 of
- *     their uncontrolled rate.
+ * J4  In a hot ring a short message takes half as long as with the small window. Floods alone keep
+ *     their long bursts, and 0.95 of their uncontrolled rate.
+ *     A lone flood lends the token to nine in ten short messages, instead of rotating it.
  * J5  A short message waits for at most a tenth of a long one of its own node, and no number of
  *     short messages leaves the long ones less than 0.4 of the link.
  */
@@ -60,12 +61,17 @@ static void as_by_hand(const struct cn_sharing_setup *setup, struct cn_sharing_r
 	const struct cn_sharing_result *by_hand = played(setup, CN_SHARING_BY_HAND);
 	const char *predicate = setup->hot ? "J4" : "J1";
 
-	expect_at_most(r, predicate, "p50 [us]", r->p50_us, by_hand->p50_us * (setup->hot ? 1 : 2));
+	expect_at_most(
+		r, predicate, "p50 [us]", r->p50_us, by_hand->p50_us * (setup->hot ? 0.5 : 2));
 	expect_rate(r, predicate, 0.9 * by_hand->mb_s);
+	if (setup->hot) {
+		expect_at_most(r, "J4", "rotations for a short message", r->unparked, 0.1);
+	}
 }
 
 static void as_uncontrolled(const struct cn_sharing_setup *setup, struct cn_sharing_result *r)
 {
+	expect_at_most(r, "J4", "floods that give way to nobody", r->gave_way, 0);
 	expect_rate(r, setup->hot ? "J4" : "J3",
 		(setup->hot ? 0.95 : 0.8) * played(setup, CN_SHARING_UNCONTROLLED)->mb_s);
 }

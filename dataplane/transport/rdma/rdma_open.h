@@ -10,7 +10,7 @@
 /** Chooses the verbs of transports opened from now on. @role control, before memory() */
 void cn_rdma_open_verbs(const struct cn_verbs *v);
 
-/** cn_rdma_port_open() with those verbs. @return as there. @role control */
+/** cn_rdma_port_open() with those verbs. @return as there. @role control, at start */
 CN_MUST_CHECK int cn_rdma_open_port(const struct cn_transport_conf *conf, struct cn_rdma_port **ret,
 	char *errbuf, uint32_t errlen);
 
@@ -20,7 +20,7 @@ CN_MUST_CHECK int cn_rdma_open_port(const struct cn_transport_conf *conf, struct
  * @param port has its memory, and may be shut; set to NULL once the transport has taken it
  * @param dual NULL: this is the only link
  * @return as there
- * @role control
+ * @role control, at start
  */
 CN_MUST_CHECK int cn_rdma_open_rail(const struct cn_transport_conf *conf,
 	struct cn_rdma_port **port, struct cn_rdma_dual *dual, struct cn_transport **ret,

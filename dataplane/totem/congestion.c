@@ -184,9 +184,12 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 
 void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt)
 {
-	/* An answer within the same step of the caller has the same timestamp, and shows nothing.
+	/* An answer within the caller's step has that step's time, so it counts as the fastest yet.
 	 */
-	if (is_on(t) && rtt >> CN_PARK_STAMP_SHIFT != 0) {
+	if (rtt >> CN_PARK_STAMP_SHIFT == 0) {
+		rtt = CN_MAX(t->congestion.base[CN_TRIP_ROUND].least, CN_US(1));
+	}
+	if (is_on(t)) {
 		take_sample(t, &(struct sample){.kind = CN_TRIP_ROUND,
 				       .rtt = rtt,
 				       .flight = flight,

@@ -105,8 +105,7 @@ static bool tally(struct cn_totem *t, cn_ns now)
 			t, p->state == CN_PARK_HERE ? r->me : (uint32_t)t->stats.token_holder, now);
 	}
 	if (p->timed_at != 0 && acked_at >= p->timed_at) {
-		/* A retransmitted ASK may have found the queue empty, so its own time is too short.
-		 */
+		/* A retransmitted ASK may have found the queue empty, and seem too fast. */
 		const cn_ns began = p->open_retry.count != 0 ? p->timed_at : acked_at;
 
 		cn_congestion_round(t, p->timed_flight, now - began);

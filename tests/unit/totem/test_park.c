@@ -3,6 +3,7 @@
  * The parked token in cases that the simulator does not reach: forged packets, an empty pool, a
  * reload, and numbers that wrap while it stays parked.
  */
+#include "dataplane/totem/congestion.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/seq.h"
@@ -477,6 +478,17 @@ static void frame__open_offer_outside_a_recovery__dropped(void **state)
 	assert_ring_works();
 }
 
+/* A peer on the same CPU answers before the holder reads the clock again. */
+static void congestion__answers_within_a_step__the_window_opens(void **state)
+{
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	assert_int_equal(stats(HOLDER)->congestion_window, 17);
+	cn_congestion_round(node(HOLDER)->t, 17, 0);
+	assert_int_equal(stats(HOLDER)->congestion_window, 34);
+	assert_ring_works();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -499,6 +511,7 @@ int main(void)
 		TEST(offer__across_the_wrap_and_up_to_the_limit__accepted),
 		TEST(offer__holder_has_no_frame_for_it__sent_with_the_token),
 		TEST(frame__open_offer_outside_a_recovery__dropped),
+		TEST(congestion__answers_within_a_step__the_window_opens),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

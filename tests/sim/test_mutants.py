@@ -46,6 +46,16 @@ def call(command):
     return done.returncode, done.stdout.decode(errors="replace")
 
 
+def first_line(command, pattern):
+    """The first match in a program's lines, or None. The plays after it are not waited for."""
+    with subprocess.Popen(["stdbuf", "-oL", *command], cwd=ROOT, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          errors="replace") as proc:
+        found = next(filter(None, (re.match(pattern, line) for line in proc.stdout)), None)
+        proc.kill()
+    return found
+
+
 def build(path, names):
     """Compiles the programs that catch these mutants; the output of a failed step, or None."""
     source = path + "-source"
@@ -138,8 +148,8 @@ def judge(sound, path, name, first_seeds):
         out = call([os.path.join(path, program_of(predicate)), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:
-        out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]
-        seen = re.search(rf"^violated: {predicate}: (\w+, seed \d+)", out, re.M)
+        seen = first_line([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant",
+                           name], rf"violated: {predicate}: (\w+, seed \d+)")
         return bool(seen), f"{predicate:<3} " + (seen[1] if seen else "not reported")
     if name in first_seeds and (text := shown_by(sound, path, name, first_seeds[name])):
         return True, text

@@ -306,7 +306,7 @@ static void check_lost_request(void)
 	(void)play_arrivals(&r, 1, LOW_LOAD);
 	from = r.sim->trace.rec.n;
 	for (uint32_t i = 0; i < LEASE / HOP / 2; i++) {
-		if (i == 10) {
+		if (i % 41 == 10) { /* a round that happens to follow may hide one */
 			lose(&r, 1, 2, HOP);
 			lose(&r, 2, 1, 5 * HOP);
 		}

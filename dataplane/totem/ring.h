@@ -124,12 +124,15 @@ struct cn_ring {
 	uint32_t aru_addr;      /**< the member that held it down at the last of those visits */
 	uint32_t last_seq;      /**< seq of the last token seen */
 	uint32_t seq_unchanged; /**< tokens in a row with that seq */
-	uint32_t sent_seq;      /**< seq of the last token that we sent */
-	uint32_t sent_aru;      /**< aru of that one */
-	bool held;              /**< we hold the token (representative) or may send HOLD CANCEL */
-	uint32_t trc;           /**< frames we sent at our last visit */
-	uint32_t pbl;           /**< our backlog at the visit before */
-	uint32_t cbl;           /**< our backlog now */
+	/** The same, but another member's HOLD CANCEL does not reset it. That packet may come here
+	 * long after the representative had it, who may be holding the token again. */
+	uint32_t idle_visits;
+	uint32_t sent_seq; /**< seq of the last token that we sent */
+	uint32_t sent_aru; /**< aru of that one */
+	bool held;         /**< we hold the token (representative) or may send HOLD CANCEL */
+	uint32_t trc;      /**< frames we sent at our last visit */
+	uint32_t pbl;      /**< our backlog at the visit before */
+	uint32_t cbl;      /**< our backlog now */
 	struct cn_limits limits;
 
 	uint8_t token[CN_TOKEN_MAX]; /**< last token we sent or kept, as sent */

@@ -79,7 +79,7 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 		t->ops->recovery_visit(t->env, tok);
 	}
 	cn_token_store(t, tok, !keep && !pause, now);
-	r->held = r->rep ? keep : v->unchanged;
+	r->held = r->rep ? keep : r->idle_visits >= t->conf.seqno_unchanged;
 	if (keep) {
 		t->stats.token_held++;
 		r->hold_at = now + cn_ns_min(t->conf.hold_ns, t->hold_limit);
@@ -172,6 +172,7 @@ static bool note_rest(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
 		r->merge_at = now + t->conf.merge_ns;
 	}
 	r->seq_unchanged = rests ? r->seq_unchanged + 1 : 0;
+	r->idle_visits = rests ? r->idle_visits + 1 : 0;
 	r->hold_at = CN_NEVER;
 	r->last_seq = tok->seq;
 	return r->rep ? r->seq_unchanged > t->conf.seqno_unchanged

@@ -237,6 +237,7 @@ void cn_token_hold_cancel(struct cn_totem *t)
 
 	r->held = false;
 	r->seq_unchanged = 0;
+	r->idle_visits = 0;
 	if (f == NULL) {
 		t->stats.tx_nobuf++;
 		return;

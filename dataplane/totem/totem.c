@@ -323,8 +323,9 @@ static enum cn_verdict on_hold_cancel(struct cn_totem *t, const struct cn_frame 
 	r->seq_unchanged = 0;
 	if (r->rep) {
 		cn_token_release(t, now);
-	} else {
+	} else if (r->limits.features == 0) { /* as Corosync does */
 		r->held = false;
+		r->idle_visits = 0;
 	}
 	return CN_OK;
 }

@@ -195,7 +195,7 @@ void cn_dual_world_init(uint64_t seed, bool verbose)
 	bed_dual_ops.rx = receive;
 	bed_detector = one_in(2);
 	bed_conf.watched = one_in(2);
-	ring_features = one_in(2) ? 0 : CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER;
+	ring_features = one_in(2) ? CN_FEATURE_SAFE : CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER;
 
 	uint32_t wide_link = cn_dual_world_below(4); /* in half of the runs neither */
 	bool keyed = one_in(2);

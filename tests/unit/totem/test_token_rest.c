@@ -78,6 +78,26 @@ static void token__member_with_message__sends_hold_cancel_after_30(void **state)
 	assert_string_equal(sent(), "");
 }
 
+/* The representative may have had that packet long ago, and be holding the token again. */
+static void token__late_hold_cancel_of_another__member_sends_its_own(void **state)
+{
+	const struct cn_hold_cancel late = {.nodeid = 3, .ring = {.rep = 1, .seq = 9}};
+	uint8_t bytes[CN_WIRE_HOLD_CANCEL_LEN];
+	uint32_t s = 0;
+
+	(void)state;
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){50, 17, CN_FEATURE_SAFE});
+	receive(2, 5, 0, 0, 0);
+	rest(2, 31, &s);
+	(void)cn_wire_hold_cancel_encode(&late, bytes, sizeof bytes);
+	assert_int_equal(cluster_inject(&fx.c, 2, bytes, sizeof bytes), CN_OK);
+	rest(2, 1, &s);
+	(void)sent();
+	cn_totem_kick(fx.c.node[1].t, fx.c.now);
+	assert_string_equal(sent(), "H\n");
+}
+
 static void token__requests_on_it__not_kept(void **state)
 {
 	struct cn_token t = tok(5, 0, 2, 3);
@@ -372,6 +392,7 @@ int main(void)
 		TEST(token__kept__released_by_hold_cancel_and_kick),
 		TEST(token__kept__hold_cancel_of_another_ring_is_nothing),
 		TEST(token__member_with_message__sends_hold_cancel_after_30),
+		TEST(token__late_hold_cancel_of_another__member_sends_its_own),
 		TEST(token__requests_on_it__not_kept),
 		TEST(token__member_with_requests__sends_hold_cancel),
 		TEST(token__what_waits_may_not_be_sent__kept_for_a_millisecond),

@@ -25,7 +25,7 @@ static inline void cn_link_reports_init(struct cn_link_reports *r)
 	r->spare = 2;
 }
 
-/** Hands buffer[writing] over. @role data */
+/** Hands buffer[writing] over. @role owner */
 static inline void cn_link_reports_publish(struct cn_link_reports *r)
 {
 	uint32_t written = r->writing | CN_LINK_REPORTS_UNREAD;

@@ -27,7 +27,7 @@ def address(i, link=0):
 @functools.cache
 def add_fabric(g, link):
     """Makes the devices of a link, once in a guest."""
-    g.run(["vmctl", "rxe", len(NODES), "--fabric", link])
+    g.run(["vmctl", "rxe", len(NODES), "--fabric", link], timeout=2 * PATIENCE)
 
 
 class Ring(guest_ring.Ring):

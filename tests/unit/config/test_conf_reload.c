@@ -113,6 +113,29 @@ static void reload__nodes_come_and_go__in_the_list(void **state)
 	cn_conf_reload_fini(&r);
 }
 
+#define RDMA(more)                                  \
+	"totem {\nversion: 2\ntransport: rdma\n}\n" \
+	"nodelist {\nnode {\nname: vm\nring0_addr: 127.0.0.1\nnodeid: 1\n" more "}\n}\n"
+
+static void reload__rdma_link_comes_or_goes__needs_a_restart(void **state)
+{
+	static const char *const files[] = {RDMA(""), RDMA("ring1_addr: 127.0.1.1\n")};
+	static const char *const says[] = {"adding link 1 of node 1", "removing link 1 of node 1"};
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		cn_conf_fini(&conf);
+		cn_conf_tree_fini(&tree);
+		cn_conf_diag_fini(&diags);
+		write_file(files[i]);
+		assert_int_equal(cn_conf_load(path, &host, &diags, &tree, &conf), 0);
+		assert_int_equal(reload(files[i]), 0);
+		cn_conf_reload_fini(&r);
+		assert_int_equal(reload(files[1 - i]), -EINVAL);
+		assert_non_null(strstr(diags.d[diags.n - 1].text, says[i]));
+	}
+}
+
 static void reload__what_cannot_be__refused_with_file_and_line(void **state)
 {
 	static const struct {
@@ -252,6 +275,7 @@ int main(void)
 		CASE(reload__keys_of_both_kinds__restart_ones_keep_their_value),
 		CASE(reload__nodes_come_and_go__in_the_list),
 		CASE(reload__link_comes_and_goes__with_its_port),
+		CASE(reload__rdma_link_comes_or_goes__needs_a_restart),
 		CASE(reload__what_cannot_be__refused_with_file_and_line),
 		CASE(reload__address_is_gone__still_the_same_node),
 		CASE(reload_key__address_is_elsewhere__still_the_same_node),

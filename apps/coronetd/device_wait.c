@@ -5,6 +5,7 @@
 #include "apps/coronetd/device_wait.h"
 
 #include "apps/coronetd/daemonize.h"
+#include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
 #include "rings/base/clock.h"
 
@@ -32,6 +33,7 @@ bool cn_device_wait(const char *missing)
 		(void)cn_log_settle();
 		cn_daemonize_ready();
 	}
+	cn_notify_waiting();
 	(void)sigemptyset(&stops);
 	(void)sigaddset(&stops, SIGTERM);
 	(void)sigaddset(&stops, SIGINT);

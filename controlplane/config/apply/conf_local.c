@@ -107,6 +107,19 @@ static size_t by_resolution(const struct cn_conf_job *j)
 	return NONE;
 }
 
+/* An RDMA node starts with either link, so the address of its first may be missing. */
+static size_t by_second_rdma_link(const struct cn_conf_job *j)
+{
+	for (size_t i = 0; i < j->c->n_nodes && j->c->totem.transport == CN_CONF_RDMA; i++) {
+		const union cn_conf_sockaddr *own = &j->c->nodes[i].ring[1].sa;
+
+		if (own->sa.sa_family != 0 && is_local_address(j->e, own)) {
+			return i;
+		}
+	}
+	return NONE;
+}
+
 static size_t by_nodeid(const struct cn_conf *c, uint32_t nodeid)
 {
 	for (size_t i = 0; i < c->n_nodes && nodeid != 0; i++) {
@@ -127,7 +140,10 @@ static size_t by_host(const struct cn_conf_job *j)
 	if (found == NONE) {
 		found = by_resolution(j);
 	}
-	return found != NONE ? found : by_nodeid(j->c, j->e->runs_as);
+	if (found == NONE) {
+		found = by_nodeid(j->c, j->e->runs_as);
+	}
+	return found != NONE ? found : by_second_rdma_link(j);
 }
 
 void cn_conf_local_find(struct cn_conf_job *j)

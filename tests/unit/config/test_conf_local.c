@@ -88,6 +88,28 @@ static void cn_conf_local_find__rule__first_hit_wins(void **state)
 	}
 }
 
+static void cn_conf_local_find__only_the_second_rdma_address__found(void **state)
+{
+	static const char text[] =
+		"totem {\nversion: 2\ncluster_name: c\ntransport: rdma\n}\nnodelist {\n"
+		"node {\nname: x\nnodeid: 1\nring0_addr: 10.9.9.1\nring1_addr: 10.1.1.8\n}\n"
+		"node {\nname: y\nnodeid: 2\nring0_addr: 10.9.9.2\nring1_addr: 10.1.1.9\n}\n}\n";
+	struct cn_conf_env e;
+	struct cn_conf_tree t = {0};
+	struct cn_conf_diags d = {0};
+	struct cn_conf conf;
+
+	(void)state;
+	cn_fake_host(&e);
+	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
+	assert_int_equal(cn_conf_tree_seal(&t), 0);
+	assert_int_equal(cn_conf_apply(&t, &e, &d, &conf), 0);
+	assert_int_equal(conf.nodes[conf.local].nodeid, 2);
+	cn_conf_fini(&conf);
+	cn_conf_tree_fini(&t);
+	cn_conf_diag_fini(&d);
+}
+
 /* Twelve nodes of one name: sections are looked at as 0, 1, 10, 11, 2 ... */
 static void cn_conf_local_find__equal_names__byte_order_of_the_numbers(void **state)
 {
@@ -170,6 +192,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(cn_conf_local_find__rule__first_hit_wins),
+		cmocka_unit_test(cn_conf_local_find__only_the_second_rdma_address__found),
 		cmocka_unit_test(cn_conf_local_find__equal_names__byte_order_of_the_numbers),
 		cmocka_unit_test(cn_conf_env_nodeid__text__only_positive_numbers),
 		cmocka_unit_test(cn_conf_env_system__this_host__described),

@@ -54,25 +54,32 @@ static void close_opened(void)
 	}
 }
 
-/** One port may be missing. Its manager then opens it as after a failure, and logs the cause. */
+/** Does this error of cn_rdma_port_open() say that the settings do not fit the host? */
+static bool is_misconfigured(int rc)
+{
+	return rc == -EINVAL || rc == -ENODEV || rc == -ENOENT || rc == -ENOTSUP || rc == -ENOSPC ||
+	       rc == -EADDRINUSE;
+}
+
+/** One port may be missing or broken. Its manager then keeps trying it, and logs the cause. */
 static int open_ports(const struct cn_transport_conf *conf, char *errbuf, uint32_t errlen)
 {
 	struct cn_rdma_conf port[CN_RDMA_RAILS];
 	struct cn_transport_conf c[CN_RDMA_RAILS];
 	char why[CN_RDMA_RAILS][CN_RDMA_REPORT_LEN];
+	int rc[CN_RDMA_RAILS];
 
 	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
 		c[i] = rail_conf(conf, i, &port[i]);
-		int rc = cn_rdma_open_port(&c[i], &opened[i], why[i], sizeof why[i]);
-
-		if (rc != 0 && rc != -EADDRNOTAVAIL) {
+		rc[i] = cn_rdma_open_port(&c[i], &opened[i], why[i], sizeof why[i]);
+		if (is_misconfigured(rc[i])) {
 			(void)snprintf(errbuf, errlen, "link %u: %s", i, why[i]);
-			return rc;
+			return rc[i];
 		}
 	}
 	if (opened[0] == NULL && opened[1] == NULL) {
 		(void)snprintf(errbuf, errlen, "link 0: %s; link 1: %s", why[0], why[1]);
-		return -EADDRNOTAVAIL;
+		return rc[1] == -EADDRNOTAVAIL ? rc[1] : rc[0]; /* either is worth waiting for */
 	}
 	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
 		if (opened[i] == NULL) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The RDMA transport with two links. It holds one transport of rdma.h for each, called a rail. The
- * rails share the poll thread and the frames' memory, and nothing else.
+ * rails share the poll thread, the frames' memory and the keyring, and nothing else.
  *
  * rdma_dual.c implements the interface, rdma_routes.c chooses the rail to each peer, and
  * rdma_dual_tx.c sends accordingly. A set of rails has a bit for each link number.
@@ -26,7 +26,7 @@ struct cn_rdma_path {
 	uint32_t serial;              /**< of the connection that is pinged; 0: there is none */
 	uint16_t number;              /**< of the last ping */
 	cn_ns sent_at[CN_RDMA_PINGS]; /**< by number; 0: no pong is expected */
-	cn_ns avoided_at;             /**< since when only the other rail answers; 0: not so */
+	cn_ns avoided_at;             /**< when data left this silent rail; 0: it has not */
 	struct cn_link_counters pings;
 	struct cn_link_counters pongs;
 };

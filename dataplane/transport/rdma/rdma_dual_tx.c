@@ -51,7 +51,9 @@ static uint32_t rails_for(struct cn_rdma_dual *d, const struct cn_tx *tx)
 		const struct cn_rdma_route *r = cn_rdma_routes_find(d, tx->to);
 
 		if (r == NULL) {
-			return 1; /* which loops it back, or counts it */
+			/* Rail 0 loops a frame to this node back, and counts one to an unknown
+			 * node as dropped. */
+			return 1U << 0;
 		}
 		/* A node is lost only if it is silent on both links. */
 		rails = cn_vital_is_heartbeat(f) ? r->links.configured : r->rails;

@@ -564,6 +564,22 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 	}
 }
 
+/** The kinds and sizes of the queues were settled at the start, perhaps for another device. */
+static int reopen_queues(struct cn_rdma_port *p, uint32_t n_peers, char *errbuf, uint32_t errlen)
+{
+	char why[160];
+	int rc;
+
+	cn_rdma_depth_plan(p, n_peers);
+	rc = cn_rdma_port_queues(p, why, sizeof why);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen,
+			"%s; if the daemon started with another model of card, restart the daemon",
+			why);
+	}
+	return rc;
+}
+
 int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local, uint32_t n_peers,
 	char *errbuf, uint32_t errlen)
 {
@@ -587,8 +603,7 @@ int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local, uin
 		}
 	}
 	if (rc == 0) {
-		cn_rdma_depth_plan(p, n_peers);
-		rc = cn_rdma_port_queues(p, errbuf, errlen);
+		rc = reopen_queues(p, n_peers, errbuf, errlen);
 	}
 	if (rc != 0) {
 		cn_rdma_port_shut(p);

@@ -123,7 +123,8 @@ static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns n
 		p->sent_at[++p->number % CN_RDMA_PINGS] = now;
 		send_word(t, l, CN_RDMA_WORD_PING | p->number, &p->pings);
 	} else {
-		/* A peer with one link would take a ping for an error. Its connection must do. */
+		/* A peer with one link does not know pings, and would end the connection. The path
+		 * to it counts as answering while it is connected. */
 		(void)cn_knet_linkstate_on_pong(&r->links, &settings, rail, now, now);
 		state->n_samples = 0;
 	}

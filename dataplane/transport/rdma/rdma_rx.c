@@ -120,7 +120,8 @@ static bool adopt(struct cn_transport *t, struct cn_frame *f)
 	return false;
 }
 
-static struct cn_frame *fill(struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
+static struct cn_frame *fill(
+	const struct cn_transport *t, struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
 {
 	struct cn_frame *f = &b->frame;
 
@@ -128,7 +129,7 @@ static struct cn_frame *fill(struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
 	f->len = len;
 	f->total = len;
 	f->next = NULL;
-	f->link = 0;
+	f->link = (uint8_t)t->port->rail;
 	f->flags = 0;
 	f->refs = 0;
 	f->priv = NULL;
@@ -138,7 +139,7 @@ static struct cn_frame *fill(struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
 struct cn_frame *cn_rdma_rx_frame(
 	struct cn_transport *t, struct cn_rdma_buf *b, struct cn_crypto_buf buf)
 {
-	struct cn_frame *f = fill(b, buf.data, buf.len);
+	struct cn_frame *f = fill(t, b, buf.data, buf.len);
 
 	return adopt(t, f) ? f : NULL;
 }
@@ -285,7 +286,7 @@ static struct cn_frame *take_word(
 static struct cn_frame *take_piece(struct cn_transport *t, struct cn_rdma_link *l,
 	struct cn_rdma_buf *b, struct cn_crypto_buf buf)
 {
-	struct cn_frame *f = fill(b, buf.data, buf.len);
+	struct cn_frame *f = fill(t, b, buf.data, buf.len);
 
 	if (l->first == NULL) {
 		if (f->len < CN_FRAME_HEAD_MIN) {

@@ -57,6 +57,16 @@ static void heartbeats_take_both_links(void **state)
 	assert_int_equal(bed[1].rail[1]->stats.rx_frames, 1);
 }
 
+/* The core recognises the copy of a JOIN by its link. */
+static void a_frame_names_the_link_that_it_came_by(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	send_packet(2, CN_WIRE_HOLD_CANCEL, CN_PACKET_HEARTBEAT);
+	assert_int_equal(bed[1].n_got, 2);
+	assert_int_equal(bed[1].got[0]->link + bed[1].got[1]->link, 1);
+}
+
 static void a_dead_node_is_lost_and_doubles_no_data(void **state)
 {
 	(void)state;
@@ -148,6 +158,45 @@ static void a_node_needs_one_device_and_names_the_other(void **state)
 	assert_int_equal(cn_stats_page_value(&page, "rdma.link1.link_up", 9), 1);
 }
 
+static void a_node_starts_beside_a_broken_card(void **state)
+{
+	(void)state;
+	fabric.fail[FABRIC_PD] = 1;
+	assert_int_equal(bed_open(1, 2), 0);
+	bed_turn(1);
+	assert_int_equal(bed[0].ops->check(bed[0].t, false), CN_LINK_UP);
+}
+
+static void a_node_starts_beside_an_unreadable_device(void **state)
+{
+	(void)state;
+	fabric.absent[0] = true;
+	fabric.denied = true;
+	assert_int_equal(bed_open(1, 2), 0);
+}
+
+static void a_wrong_device_name_stops_the_start(void **state)
+{
+	(void)state;
+	bed_conf.device = "other";
+	assert_int_equal(bed_open(1, 2), -ENODEV);
+}
+
+static void a_late_port_that_refuses_the_queues_names_the_remedy(void **state)
+{
+	char line[512];
+
+	(void)state;
+	fabric.absent[0] = true;
+	assert_int_equal(bed_open(1, 2), 0);
+	fabric.absent[0] = false;
+	fabric.fail[FABRIC_CQ] = 100;
+	bed_turn(1);
+	do {
+		assert_true(bed[0].ops->next_log(bed[0].t, line, sizeof line));
+	} while (strstr(line, "restart the daemon") == NULL);
+}
+
 static void a_failed_start_leaves_nothing_open(void **state)
 {
 	static const enum fabric_call calls[] = {FABRIC_PD, FABRIC_MR, FABRIC_CQ, FABRIC_QP};
@@ -156,7 +205,9 @@ static void a_failed_start_leaves_nothing_open(void **state)
 	for (uint32_t i = 0; i < 2 * CN_ARRAY_LEN(calls); i++) {
 		fabric.absent[0] = i % 2 != 0; /* the call then fails on link 1 */
 		fabric.fail[calls[i / 2]] = 100;
-		assert_int_equal(bed_open(1, 2), -EIO);
+		/* If neither port opens, the missing one is waited for. */
+		assert_int_equal(bed_open(1, 2),
+			fabric.absent[0] && calls[i / 2] == FABRIC_PD ? -EADDRNOTAVAIL : -EIO);
 		assert_int_equal(fabric.n_open, 0);
 		fabric.fail[calls[i / 2]] = 0;
 	}
@@ -168,11 +219,16 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		CASE(heartbeats_take_both_links),
+		CASE(a_frame_names_the_link_that_it_came_by),
 		CASE(a_dead_node_is_lost_and_doubles_no_data),
 		CASE(a_link_that_is_held_down_serves_when_the_other_fails),
 		CASE(a_sealed_message_is_refused_on_the_other_link),
 		CASE(a_sleeper_wakes_for_both_links_and_for_pings),
 		CASE(a_node_needs_one_device_and_names_the_other),
+		CASE(a_node_starts_beside_a_broken_card),
+		CASE(a_node_starts_beside_an_unreadable_device),
+		CASE(a_wrong_device_name_stops_the_start),
+		CASE(a_late_port_that_refuses_the_queues_names_the_remedy),
 		CASE(a_failed_start_leaves_nothing_open),
 	};
 

@@ -36,7 +36,10 @@ def file_table(files: list[Path]) -> Iterator[str]:
 def help_table(reference: str) -> Iterator[str]:
     """The lines that define cn_embedded_help."""
     yield "const struct cn_embedded_help cn_embedded_help[] = {"
-    for name, meaning in ROW.findall(reference):
+    rows = ROW.findall(reference)
+    second_link = [(name.replace("rdma.", "rdma.link1.", 1), meaning)
+                   for name, meaning in rows if name.startswith("rdma.")]
+    for name, meaning in rows + second_link:
         pattern = name.replace(".N.", ".[0-9].")
         text = json.dumps(f"{name}: {meaning.replace('`', '')}.", ensure_ascii=False)
         yield f'\t{{"{pattern}", {text}}},'

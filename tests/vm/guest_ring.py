@@ -32,6 +32,7 @@ class Ring:
         self.dir = os.path.join(g.share_dir, model)
         self.watch = {}  # more variables of the daemons
         self.daemons, self.clients, self.faults, self.paths = {}, [], [], []
+        self.killed = []  # traces of clients that were killed on purpose
         for i in NODES:
             os.makedirs(os.path.join(self.dir, f"n{i}", "engines"))
             for engine in self.kind.engines:
@@ -128,6 +129,11 @@ class Ring:
             [self.client_program, "--out", f"/run/share/{name}", "--seed", str(n), "--rate", "40",
              *options], env=self.env(i)))
 
+    def kill_last_client(self):
+        self.killed.append(self.paths[-1])
+        self.clients[-1].signal(signal.SIGKILL)
+        self.clients[-1].wait(PATIENCE)
+
     def fault(self):
         """Notes that a fault begins now, by the guest's clock."""
         self.faults.append(float(self.g.run(["cat", "/proc/uptime"]).text.split()[0]))
@@ -138,7 +144,8 @@ class Ring:
             c.signal(signal.SIGTERM)
         for c in self.clients:
             c.wait(60)
-        found = vscheck.check(self.paths, self.faults, self.token_ms)
+        killed = [vscheck.Log(path).me[1] for path in self.killed]
+        found = vscheck.check(self.paths, self.faults, self.token_ms, killed)
         text = vscheck.summary(self.paths)
         if found:
             raise Unsafe("\n".join(found + [text]))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Hot rings on soft RoCE: their holders accept offers, before and after a node is killed."""
+"""Hot rings on soft RoCE: their holders accept offers, before and after a node is killed.
+Short messages pass a flood."""
 
 import os
 import signal
@@ -11,6 +12,7 @@ import vsrun
 
 # Options of vsclient. At a higher rate all nodes of an emulated host would want the token at once.
 ORDERS = ("--random", "--rate", "8", "--max", "1500")
+FLOOD = ("--rate", "3", "--min", "300000", "--max", "400000")
 
 
 def takes_offers(r, nodes):
@@ -26,6 +28,15 @@ def takes_offers(r, nodes):
     vsrun.wait_for(lambda: accepted() >= before + 10, PATIENCE,
                    lambda: f"only {accepted() - before} offers are accepted:\n" +
                    r.g.run([r.coronet, "stats", "srp."], env=r.env(nodes[0])).text)
+
+
+def beside_flood(r):
+    """Short messages of node 1 pass the long ones of another client there, which is killed."""
+    before = r.counter(1, "srp.mcast_interleaved")
+    r.client(1, *FLOOD)
+    vsrun.wait_for(lambda: r.counter(1, "srp.mcast_interleaved") >= before + 3, PATIENCE,
+                   "no short messages pass the long ones")
+    r.kill_last_client()
 
 
 def end(r):
@@ -53,6 +64,7 @@ def ring(g, build, data, keyed):
     for i in NODES:
         r.client(i, *ORDERS)
     takes_offers(r, NODES)
+    beside_flood(r)
     r.fault()
     r.daemons[2].signal(signal.SIGKILL)
     r.daemons.pop(2).wait(30)

@@ -5,7 +5,8 @@ and back, a link down and up. --full adds data over connections, each idle strat
 and a partition. Clients get the configuration without a killed node with no timeout waited for.
 The kernel has nothing left of a daemon that has ended, killed or not. A node whose datagrams the
 device has stopped is heard again. Durable replicas stream long writes with AES-GCM through a kill.
-A node whose address or port fails for a moment stays a member. rdma_hot.py has hot rings.
+A node whose address or port fails for a moment stays a member. rdma_hot.py has hot rings, and
+rdma_links.py two links. A daemon waits for a driver that comes after it.
 
 With --full, a node's address is taken away and comes back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
@@ -26,6 +27,7 @@ import time
 import durable_book
 import guest
 import rdma_hot
+import rdma_links
 import rdma_streams
 import vmtest
 from guest_ring import NODES, PATIENCE
@@ -526,7 +528,7 @@ def main():
                for data in ("multicast", "rc") if args.full]
             + [("durable, filtered", lambda: durable_filtered(g, args.build)),
                ("outage", lambda: outage(g, args.build))] * args.full
-            + rdma_streams.parts(g, args) + rdma_hot.parts(g, args)
+            + rdma_streams.parts(g, args) + rdma_hot.parts(g, args) + rdma_links.parts(g, args)
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full]
             + [(f"local faults, {patience}", lambda p=patience: local_faults(g, args.build, p))

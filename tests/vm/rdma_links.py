@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Two RDMA links, on two fabrics of soft RoCE, under encrypted messages and durable writes."""
+
+import json
+import os
+import re
+import signal
+
+import durable_book
+from guest_ring import NODES, PATIENCE
+from rdma_ring import add_fabric, address, ended_well
+import rdma_streams
+import vsrun
+
+# The link, and the nodes whose cables are pulled.
+CUTS = ((0, (2,)), (1, NODES), (1, (3,)), (0, NODES))
+SHORT_CUTS = CUTS[:2]
+
+
+class Ring(rdma_streams.Ring):
+    """Its token timeout outlasts the stalls of a busy host, since the ring must not change."""
+
+    token_ms = 10000
+    n_links = 2
+
+    def conf(self, i):
+        text = super().conf(i).replace("totem {\n", f"totem {{\n\ttoken: {self.token_ms}\n")
+        for n in NODES * (self.n_links - 1):
+            text = text.replace(f"{address(n)}\n",
+                                f"{address(n)}\n\t\tring1_addr: {address(n, 1)}\n")
+        return text
+
+    def configure(self, n_links):
+        self.n_links = n_links
+        for i in NODES:
+            with open(os.path.join(self.dir, f"n{i}", "conf"), "w", encoding="utf-8") as f:
+                f.write(self.conf(i))
+
+    def says(self, i, *command):
+        return self.g.run([self.coronet, *command], env=self.env(i), check=False).text
+
+    def cables(self, link, nodes, state):
+        self.g.run(["sh", "-ec", "; ".join(f"ip link set b{10 * link + i - 1} {state}"
+                                           for i in nodes)])
+
+    def wait_links(self, link=None, cut=()):
+        """Waits until only the paths of `link` to and from the nodes `cut` are down, and data
+        takes the first link that works."""
+        def is_down(i, peer, number):
+            return number == link and (i in cut or peer in cut)
+
+        def is_settled(i):
+            rows = json.loads(self.says(i, "status", "--json"))["link"]
+            return {(row["node"], row["link"]): (row["up"], row.get("in_use"))
+                    for row in rows if not row["local"]} == {
+                (peer, number): (not is_down(i, peer, number), number == is_down(i, peer, 0))
+                for peer in NODES if peer != i for number in (0, 1)}
+
+        for i in NODES:
+            vsrun.wait_for(lambda i=i: is_settled(i), PATIENCE,
+                           lambda i=i: f"link {link} is cut at {cut}:\n{self.story(i)}")
+
+    def messages_arrive(self):
+        """Waits until each client has got more than can have been under way."""
+        def got(path):
+            with open(path, encoding="ascii") as f:
+                return sum(line.startswith("M ") for line in f)
+
+        vsrun.wait_for(lambda: all(map(os.path.exists, self.paths)), PATIENCE, "no clients")
+        enough = {path: got(path) + 30 for path in self.paths}
+        vsrun.wait_for(lambda: all(got(path) >= n for path, n in enough.items()), PATIENCE,
+                       lambda: f"no messages arrive:\n{self.story(1)}")
+
+
+def tools_show(r, link, node):
+    """The tools of node 1 name the link to a node that is cut off there. `diagnose` blames no link
+    of a node that stalls, which an emulated one may."""
+    cfgtool = os.path.join(r.build, "apps", "corosync-tools", "corosync-cfgtool")
+    for argv, pattern in (
+            ([r.coronet, "diagnose"],
+             f"Link {link} to node {node} is down: .*rdma status|Node {node} .* has not run for"),
+            ([r.coronet, "rdma", "status"],
+             f"(?s)of rxe0: up.*link 1:.* up, RoCE, GID ::ffff:{address(1, 1)}.*"
+             f"link: {link} to node {node} at {address(node, link)}: down"),
+            ([cfgtool, "-s"], rf"LINK ID {link} \n(\t.*\n)*?\t.* {node}:\tdisconnected")):
+        text = r.g.run(argv, env=r.env(1), check=False).text
+        r.expect(re.search(pattern, text), f"no {pattern} in:\n{text}")
+
+
+def cuts(g, build, cipher, full):
+    """Cables are pulled amid writes. Messages and writes go on meanwhile, in the same ring."""
+    def write(i):
+        r.expect(rdma_streams.write(writers[i - 1], 4, size=20000)[1] == 0, "writes have failed")
+
+    def cut_each():
+        for link, nodes in CUTS if full else SHORT_CUTS:
+            r.wait_links()
+            writers[nodes[0] - 1].ask("load 20000 2 10", "writes=")
+            r.cables(link, nodes, "down")
+            write(nodes[0])
+            r.messages_arrive()
+            r.wait_links(link, nodes)
+            if len(nodes) == 1:
+                tools_show(r, link, nodes[0])
+            r.cables(link, nodes, "up")
+        r.wait_links()
+
+    add_fabric(g, 1)
+    r = Ring(g, build, f"links-{cipher}", cipher)
+    r.up()
+    writers = [r.writer(i) for i in NODES]
+    for i in NODES:
+        r.client(i, "--max", "3000", "--rate", "5")
+    write(1)
+    ring = r.sequence()
+    served = durable_book.check_service(r, build, cut_each) if full else cut_each()
+    r.expect(r.sequence() == ring, "the ring has changed")
+    r.expect(r.stat(2, "link1.rx_rc"), "link 1 has carried nothing")
+    text = r.verdict()
+    r.end(writers)
+    ended_well(r)
+    return f"{text}; {served}" if full else text
+
+
+def added(g, build):
+    """A running cluster gets its second link as the manual says. Then the first fabric fails: a
+    crash is reported over the second, and the node starts with that alone."""
+    add_fabric(g, 1)
+    r = Ring(g, build, "links-added", rdma_streams.CBC)
+    r.configure(1)
+    r.up()
+    r.configure(2)
+    r.daemons[1].signal(signal.SIGHUP)
+    vsrun.wait_for(lambda: "link 1 of node 1 needs a restart" in r.daemons[1].text, 60,
+                   lambda: f"the reload is not refused:\n{r.story(1)}")
+    for i in NODES:
+        r.daemons[i].signal(signal.SIGTERM)
+        r.daemons[i].wait(60)
+        r.start(i)
+        r.form()
+    r.wait_links()
+    found = r.says(1, "doctor", "-n", "1", f"/run/share/{r.model}/n1/conf")
+    r.expect("port 1 of rxe10 has" in found and not re.search("FIX +RDMA", found), found)
+    r.cables(0, NODES, "down")
+    r.wait_links(0, NODES)
+    timeouts = r.timeouts(1)
+    r.daemons[3].signal(signal.SIGKILL)
+    r.wait(2, (1, 2))
+    r.expect(r.timeouts(1) == timeouts, "the crash was not reported over link 1")
+    address_of_3 = [f"{address(3)}/24", "dev", "e2"]
+    g.run(["ip", "addr", "del", *address_of_3])
+    r.start(3)
+    r.wait(3, NODES)
+    g.run(["ip", "addr", "add", *address_of_3])
+    g.run(["ip", "route", "flush", "table", "102"])
+    g.run(["vmctl", "node", "2", "up"])  # with its routes
+    r.cables(0, NODES, "up")
+    r.wait_links()
+    r.stop()
+    ended_well(r)
+
+
+def parts(g, args):
+    """For vmtest.parts()."""
+    ciphers = [rdma_streams.GCM, *[rdma_streams.CBC, rdma_streams.CLEAR] * args.full]
+    return ([(f"two links, {cipher}", lambda c=cipher: cuts(g, args.build, c, args.full))
+             for cipher in ciphers]
+            + [("two links, added", lambda: added(g, args.build))] * args.full)

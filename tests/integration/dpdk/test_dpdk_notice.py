@@ -114,8 +114,9 @@ def keyed(args):
         for node in ALL:
             run.cluster.wait_log(node, "Key change: this node sends with the new key")
         send(run, IPV6, 1, [without_key, without_key.ljust(80, b"\0")])
+        # A node warns once a minute, and a peer's probe from before the key change may come first.
         for node in (2, 3):
-            run.cluster.wait_log(node, "from fd78::1 .* no notice under this node's key")
+            run.cluster.wait_log(node, "from fd78::[123] .* no notice under this node's key")
         unchanged(run)
         killed(run, 1)
         killed(run, 2)

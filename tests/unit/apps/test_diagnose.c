@@ -108,9 +108,9 @@ static void diagnose__knet_link_down__named_for_members_only(void **state)
 	expect_only("link", "Link 1 to node 2 is down: pings get no answer. Check its interfaces, "
 			    "cables and switches, and that firewalls pass UDP port 5406.");
 	s.knet[1][1] = (struct cn_status_knet_link){.enabled = 1}; /* RDMA has no UDP port. */
-	expect_only(
-		"link", "Link 1 to node 2 is down: pings get no answer. Check its cables and "
-			"switches, and that `coronet rdma status` shows its port at both ends.");
+	expect_only("link",
+		"Link 1 to node 2 is down: pings get no answer. Check its cables and "
+		"switches, and that `coronet rdma status` shows its port at both ends.");
 	add_node(3, "clara", false);
 	s.knet[2][1] = down;
 	assert_int_equal(diagnose(), 1); /* that it is missing */

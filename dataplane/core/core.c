@@ -379,12 +379,16 @@ static CN_NOINLINE void lend_slot(struct cn_core *c)
 static CN_NOINLINE void review_sharing(struct cn_core *c)
 {
 	const uint64_t datagrams = c->stats.direct_rx + c->stats.direct_tx;
+	const uint64_t frames = c->totem_stats->mcast_rx + c->totem_stats->mcast_tx;
+	enum cn_traffic traffic = CN_TRAFFIC_LIGHT;
 
 	if (c->conf.delivery->traffic != NULL) {
-		cn_totem_traffic(
-			c->totem, c->conf.delivery->traffic(c->conf.delivery_env,
-					  datagrams - c->datagrams >= SHARING_DATAGRAMS, c->now));
+		traffic = c->conf.delivery->traffic(c->conf.delivery_env,
+			datagrams - c->datagrams >= SHARING_DATAGRAMS, c->now);
 	}
+	cn_totem_traffic(c->totem, traffic);
+	c->bulk_frames = traffic != CN_TRAFFIC_LIGHT ? (uint32_t)(frames - c->frames) : 0;
+	c->frames = frames;
 	c->datagrams = datagrams;
 	c->sharing_at = c->now + SHARING_INTERVAL;
 }
@@ -615,8 +619,10 @@ void cn_core_run(struct cn_core *c)
 
 		if (work > heartbeats) {
 			datagrams = c->stats.direct_rx + c->stats.direct_tx - datagrams;
+			/* A small congestion window spreads a flood over many short turns. It is
+			 * bulk all the same, or a real-time thread would starve its clients. */
 			cn_idle_worked(&waiter, &c->conf, now,
-				cn_idle_units(work - heartbeats, datagrams));
+				cn_idle_units(work - heartbeats, datagrams) + c->bulk_frames);
 		} else if (work == 0 && !c->quit) {
 			c->stats.sleeps +=
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));

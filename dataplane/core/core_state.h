@@ -32,15 +32,17 @@ struct cn_core {
 	struct cn_detector *detector; /**< NULL: none */
 	struct cn_core_stats stats;
 	struct cn_stall_meter stalls;
-	cn_ns now;          /**< time of the running step */
-	cn_ns last_step;    /**< of the one before; 0: none yet */
-	cn_ns stats_at;     /**< next publication of the counters, and look at the limits */
-	cn_ns check_at;     /**< next look at the interface while we are alone */
-	cn_ns slot_at;      /**< next look for an idle assembly buffer; CN_NEVER: one is away */
-	cn_ns progress_at;  /**< next run of conf.progress */
-	cn_ns sharing_at;   /**< next review of who shares the ring */
-	uint64_t datagrams; /**< direct ones, sent and received, at the last review */
-	uint32_t n_checks;  /**< of the link so far; each may replace the transport's descriptors */
+	cn_ns now;            /**< time of the running step */
+	cn_ns last_step;      /**< of the one before; 0: none yet */
+	cn_ns stats_at;       /**< next publication of the counters, and look at the limits */
+	cn_ns check_at;       /**< next look at the interface while we are alone */
+	cn_ns slot_at;        /**< next look for an idle assembly buffer; CN_NEVER: one is away */
+	cn_ns progress_at;    /**< next run of conf.progress */
+	cn_ns sharing_at;     /**< next review of who shares the ring */
+	uint64_t datagrams;   /**< direct ones, sent and received, at the last review */
+	uint64_t frames;      /**< the same for ordered frames */
+	uint32_t bulk_frames; /**< those between the last two reviews, if a client sends in bulk */
+	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
 	bool quit;
 	bool sent_burst;  /**< a full one of conf.totem.burst, since stepper.c has last looked */
 	bool worked;      /**< the step before found work */

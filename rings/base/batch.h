@@ -61,7 +61,9 @@ static inline void cn_batch_space_put(struct cn_batch_space *space, const struct
 	const uint32_t len = m->head_len + m->body_len;
 
 	cn_assert(space->n < space->max && len <= space->cap - space->bytes);
-	memcpy(space->data + space->bytes, m->head, m->head_len);
+	if (m->head_len != 0) {
+		memcpy(space->data + space->bytes, m->head, m->head_len);
+	}
 	if (m->body_len != 0) {
 		memcpy(space->data + space->bytes + m->head_len, m->body, m->body_len);
 	}

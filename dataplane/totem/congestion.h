@@ -49,7 +49,7 @@ struct cn_congestion {
 	uint32_t drain_rounds;  /**< that still have to find it so */
 };
 
-/** Starts anew with the running ring's limits and features. @role owner of t */
+/** Resets the window for the running ring's limits and features. @role owner of t */
 void cn_congestion_start(struct cn_totem *t);
 
 /** A round behind so many of our frames is complete. @role owner of t */

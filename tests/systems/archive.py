@@ -14,8 +14,8 @@ import containers
 import vsrun
 
 TREE = os.path.dirname(os.path.dirname(containers.HERE))
-PREVIOUS_VERSION = "0.6.0"
-PREVIOUS_COMMIT = "35d324b24eb253701409d7548c749b1d39fc2021"
+PREVIOUS_VERSION = "0.7.0"
+PREVIOUS_COMMIT = "05b5bbc35996b183b54e121a2f3b274fe13c2359"
 STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
 PREFIX = "/opt/coronet"
 APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"

@@ -32,6 +32,20 @@ bool cn_diagnose_links_any_lossy(const struct cn_status *s)
 	return any;
 }
 
+/** A node that stalls or is down answers no pings on any link, so no link is to blame. */
+static bool is_unresponsive(const struct cn_status *s, const struct cn_status_node *n)
+{
+	bool answers = false;
+
+	for (uint32_t link = 0; link < CN_STATUS_LINKS; link++) {
+		const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
+
+		answers |= l != NULL && l->connected;
+	}
+	return cn_ids_has(s->silent.id, s->silent.n, n->id) ||
+	       (!answers && cn_status_stalled_percent(s, n->id) != 0);
+}
+
 /** Links to nodes outside the ring are left to the finding that these are missing. */
 static void check_down(const struct cn_status *s, uint32_t link, struct cn_findings *f)
 {
@@ -41,10 +55,7 @@ static void check_down(const struct cn_status *s, uint32_t link, struct cn_findi
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
 
-		/* A node that stalls or is down answers no pings on any link. */
-		if (n->is_member && l != NULL && !l->connected &&
-			cn_status_stalled_percent(s, n->id) == 0 &&
-			!cn_ids_has(s->silent.id, s->silent.n, n->id)) {
+		if (n->is_member && l != NULL && !l->connected && !is_unresponsive(s, n)) {
 			unreached.id[unreached.n++] = n->id;
 			port = l->port;
 		}

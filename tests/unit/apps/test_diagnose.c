@@ -116,6 +116,20 @@ static void diagnose__knet_link_down__named_for_members_only(void **state)
 	assert_int_equal(diagnose(), 1); /* that it is missing */
 }
 
+static void diagnose__link_to_stalling_node_down__named_if_another_answers(void **state)
+{
+	(void)state;
+	s.n_peers = 2;
+	s.peer[0].id = 1;
+	s.peer[1].id = 2;
+	s.quality[1].stalled_percent = 50;
+	s.knet[1][0] = s.knet[1][1] = (struct cn_status_knet_link){.enabled = 1};
+	assert_int_equal(diagnose(), 1); /* that it stalls */
+	s.knet[1][0].connected = 1;
+	assert_int_equal(diagnose(), 2);
+	assert_non_null(strstr(output, "Link 1 to node 2 is down"));
+}
+
 static void diagnose__key_wrong_or_lagging__names_the_node(void **state)
 {
 	(void)state;
@@ -248,6 +262,7 @@ int main(void)
 		CASE(diagnose__empty_status__not_healthy),
 		CASE(is_current__by_age__until_stale),
 		CASE(diagnose__knet_link_down__named_for_members_only),
+		CASE(diagnose__link_to_stalling_node_down__named_if_another_answers),
 		CASE(diagnose__key_wrong_or_lagging__names_the_node),
 		CASE(diagnose__ring_faults__one_finding_each),
 		CASE(diagnose__gcm_without_effect__says_why),

@@ -57,6 +57,9 @@ static int rdma_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 		return rc;
 	}
 	rc = cn_rdma_mem_open(&p, 1, pool, errbuf, errlen);
+	if (rc == 0) {
+		rc = cn_rdma_mem_register_first(p, errbuf, errlen);
+	}
 	if (rc != 0) {
 		cn_rdma_port_close(p);
 		return rc;
@@ -94,7 +97,7 @@ static void rdma_close(struct cn_transport *t)
 /** Everything but the connections. */
 static int open_parts(struct cn_transport *t, char *errbuf, uint32_t errlen)
 {
-	int rc = t->shut ? 0 : cn_rdma_port_queues(t->port, errbuf, errlen);
+	int rc = t->dual != NULL ? 0 : cn_rdma_port_queues(t->port, errbuf, errlen);
 
 	if (rc != 0) {
 		return rc;

@@ -89,6 +89,28 @@ static int open_ports(const struct cn_transport_conf *conf, char *errbuf, uint32
 	return 0;
 }
 
+/** Takes a step of the start with each open port. A card that refuses it is treated like a missing
+ * one. Too little locked memory is a wrong setting instead, which must not cost the standby. */
+static int prepare_ports(
+	int (*step)(struct cn_rdma_port *, char *, uint32_t), char *errbuf, uint32_t errlen)
+{
+	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+		char why[CN_RDMA_REPORT_LEN];
+		int rc = opened[i]->ctx != NULL ? step(opened[i], why, sizeof why) : 0;
+
+		if (rc == 0) {
+			continue;
+		}
+		if (rc == -ENOMEM || rc == -EPERM || opened[1 - i]->ctx == NULL) {
+			(void)snprintf(errbuf, errlen, "link %u: %s", i, why);
+			return rc;
+		}
+		cn_rdma_port_shut(opened[i]);
+		opened[i]->active = false;
+	}
+	return 0;
+}
+
 static int dual_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
@@ -98,6 +120,12 @@ static int dual_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 	rc = open_ports(conf, errbuf, errlen);
 	if (rc == 0) {
 		rc = cn_rdma_mem_open(opened, CN_RDMA_RAILS, pool, errbuf, errlen);
+	}
+	if (rc == 0) {
+		rc = prepare_ports(cn_rdma_mem_register_first, errbuf, errlen);
+	}
+	if (rc == 0) {
+		rc = prepare_ports(cn_rdma_port_queues, errbuf, errlen);
 	}
 	if (rc != 0) {
 		close_opened();

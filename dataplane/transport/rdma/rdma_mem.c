@@ -147,12 +147,6 @@ int cn_rdma_mem_open(struct cn_rdma_port *const *ports, uint32_t n, struct cn_po
 	m->free = cn_arena_carve(m->arena, m->n * sizeof m->free[0], CN_CACHE_LINE);
 	lay_out(m, cn_arena_carve(m->arena, m->n * stride + CN_RDMA_HEAD, CN_CACHE_LINE), stride);
 	for (uint32_t i = 0; i < n; i++) {
-		rc = ports[i]->pd != NULL ? cn_rdma_mem_register(ports[i]) : 0;
-		if (rc != 0) {
-			/* The kernel counts each registration against the limit. */
-			say_refused(-rc, n * cn_arena_size(m->arena), errbuf, errlen);
-			return rc;
-		}
 		cn_rdma_bulk_mem_allocate(ports[i]);
 	}
 	pool->source = &m->source;
@@ -178,6 +172,18 @@ int cn_rdma_mem_register(struct cn_rdma_port *port)
 	}
 	port->lkey = port->mr->lkey;
 	return 0;
+}
+
+int cn_rdma_mem_register_first(struct cn_rdma_port *port, char *errbuf, uint32_t errlen)
+{
+	const struct cn_rdma_mem *m = port->mem;
+	int rc = cn_rdma_mem_register(port);
+
+	if (rc != 0) {
+		/* The kernel counts each registration against the limit. */
+		say_refused(-rc, m->n_ports * cn_arena_size(m->arena), errbuf, errlen);
+	}
+	return rc;
 }
 
 void cn_rdma_mem_close(struct cn_rdma_port *port)

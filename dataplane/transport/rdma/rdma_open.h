@@ -17,7 +17,8 @@ CN_MUST_CHECK int cn_rdma_open_port(const struct cn_transport_conf *conf, struct
 /**
  * As open() of the interface, for one link.
  *
- * @param port has its memory, and may be shut; set to NULL once the transport has taken it
+ * @param port has its memory; one of two also has its queues, or is shut. Set to NULL once the
+ *        transport has taken it
  * @param dual NULL: this is the only link
  * @return as there
  * @role control, at start

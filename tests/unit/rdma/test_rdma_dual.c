@@ -167,6 +167,44 @@ static void a_node_starts_beside_a_broken_card(void **state)
 	assert_int_equal(bed[0].ops->check(bed[0].t, false), CN_LINK_UP);
 }
 
+static void start_beside_refusal(enum fabric_call call, const char *logged)
+{
+	char line[512];
+
+	fabric.fail[call] = 1;
+	assert_int_equal(bed_open(1, 2), 0);
+	fabric.fail[call] = 1;
+	bed_turn(1);
+	assert_false(bed[0].rail[0]->up);
+	assert_int_equal(bed[0].ops->check(bed[0].t, false), CN_LINK_UP);
+	do {
+		assert_true(bed[0].ops->next_log(bed[0].t, line, sizeof line));
+	} while (strstr(line, logged) == NULL);
+	bed_turn(1000);
+	assert_true(bed[0].rail[0]->up);
+}
+
+static void a_card_that_refuses_the_memory_is_opened_later(void **state)
+{
+	(void)state;
+	start_beside_refusal(FABRIC_MR, "cannot register the memory");
+}
+
+static void a_card_that_refuses_a_queue_is_opened_later(void **state)
+{
+	(void)state;
+	start_beside_refusal(FABRIC_CQ, "completion queue");
+}
+
+static void too_little_locked_memory_stops_the_start(void **state)
+{
+	(void)state;
+	fabric.fail[FABRIC_MR] = 1;
+	fabric.error = ENOMEM;
+	assert_int_equal(bed_open(1, 2), -ENOMEM);
+	assert_non_null(strstr(bed_errbuf, "KiB of memory"));
+}
+
 static void a_node_starts_beside_an_unreadable_device(void **state)
 {
 	(void)state;
@@ -226,6 +264,9 @@ int main(void)
 		CASE(a_sleeper_wakes_for_both_links_and_for_pings),
 		CASE(a_node_needs_one_device_and_names_the_other),
 		CASE(a_node_starts_beside_a_broken_card),
+		CASE(a_card_that_refuses_the_memory_is_opened_later),
+		CASE(a_card_that_refuses_a_queue_is_opened_later),
+		CASE(too_little_locked_memory_stops_the_start),
 		CASE(a_node_starts_beside_an_unreadable_device),
 		CASE(a_wrong_device_name_stops_the_start),
 		CASE(a_late_port_that_refuses_the_queues_names_the_remedy),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Which figures the plots show, and the list of where other systems are ahead."""
+"""The main figures, and the plots that show them."""
 
 from dataclasses import dataclass, replace
 
@@ -7,8 +7,8 @@ import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99, Arrivals
-from sections import aeron, arrivals, corosync, failover, large, leader, replicas
-from tables import lead, times_better, verdict
+from sections import aeron, arrivals, corosync, failover, large, replicas
+from tables import TIE, clear_ratio, turn_ratios, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "etcd": plot.Series("etcd", "grey"),
@@ -38,74 +38,47 @@ class Pair:
         return [amount(cell, self.figure) for cell in self.cells(results)]
 
     def ratio(self, results: Results) -> float | None:
-        """How many times better Coronet is."""
+        """How many times better Coronet is; None if there is no clear difference."""
         theirs, ours = self.cells(results)
-        return times_better(ours, theirs, self.figure)
+        return clear_ratio(turn_ratios(ours, theirs, self.figure))
 
     def verdict(self, results: Results, slower: str) -> str:
         theirs, ours = self.cells(results)
         return verdict(ours, theirs, self.figure, "faster", slower)
 
 
+def at_random(row: Arrivals) -> Pair:
+    """A row of the section arrivals, with its load in words."""
+    first, second = row.rates
+    rate = f"{first:,}/s" + (" each" if first == second else f" and {second:,}/s" * bool(second))
+    return Pair("two senders" if second else "one sender", rate + arrivals.variant(row),
+                "arrivals", arrivals.title(row), P50, "aeron", "xdp")
+
+
 ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
 FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
           for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
-KILL = Pair("pause after kill -9", "short patience", "failover", failover.KILLED_BY_DEFAULT,
-            failover.PAUSE)
-AT_RANDOM = [Pair(senders, rate, "arrivals", arrivals.title(Arrivals(rates)), P50, "aeron", "xdp")
-             for senders, rate, rates in (("one sender", "10,000/s", (10000, 0)),
-                                          ("two senders", "5,000/s each", (5000, 5000)),
-                                          ("two senders", "20,000/s each", (20000, 20000)))]
+KILL = Pair("pause after kill -9", "fast failure detection", "failover",
+            failover.KILLED_BY_DEFAULT, failover.PAUSE)
+SILENCE = replace(KILL, title="pause for a silent host", case=failover.on(3, failover.SILENT))
+AT_RANDOM = [at_random(Arrivals(rates)) for rates in ((10000, 0), (5000, 5000), (20000, 20000))]
 ONE_WRITE = Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft")
 MANY_WRITES = Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE,
                    "libraft")
+REQUEST = Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")
 
 # A plot has either times or rates, so that a longer bar means the same in all its rows.
 ON_XDP = "Coronet on AF_XDP"
 TIMES = [
-    ROUND_TRIP, KILL,
-    Pair("pause for a silent host", "short patience", "failover", failover.on(3, failover.SILENT),
-         failover.PAUSE),
+    ROUND_TRIP, KILL, SILENCE,
     replace(AT_RANDOM[0], title="one way, at random times", detail=ON_XDP),
     Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
-    ONE_WRITE,
-    Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")]
+    ONE_WRITE, REQUEST]
 RATES = [
     *FLOODS,
     Pair("throughput, 64 B", ON_XDP, "xdp", "64 B", MESSAGES, "aeron", "embedded"),
     MANY_WRITES]
-
-# The strongest cases of other systems. Each title is a sentence, which is shown while that system
-# is ahead. It takes lead(), or {theirs} and {ours}. It must make sense without the others.
-CONTESTED = [
-    Pair("On kernel sockets, Aeron's round trip is {} faster than an embedded node's", "",
-         "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
-    Pair("On kernel sockets, Aeron's round trip is {} faster at the 99th percentile", "",
-         "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
-    Pair("Aeron's polling driver answers {} faster than Coronet's sleeping daemon",
-         "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
-    Pair("Aeron delivers messages at random times {} faster than Coronet on kernel sockets", "",
-         "arrivals", AT_RANDOM[-1].case, P50, "aeron", "sockets"),
-    Pair("With multicast and IP fragments, Aeron sends 1 KB to two hosts {} faster", "",
-         "rates", aeron.flood("1 KB"), MESSAGES, "aeron-multicast", "embedded"),
-    *(Pair(f"With multicast and IP fragments, Aeron sends {size} messages {{}} faster than Coronet "
-           "without those and UDP offload", "", "rates", aeron.flood(size), MESSAGES,
-           "aeron-multicast", "embedded-no-offload") for size in ("1 KB", "64 KB")),
-    Pair("libraft commits a single write {} faster than replicas behind daemons", "",
-         "durable", replicas.ONE, P50, "libraft"),
-    Pair("libraft commits a single write {} faster than embedded replicas", "",
-         "durable", replicas.ONE, P50, "libraft", "embedded"),
-    Pair("At the 99th percentile, libraft commits a single write {} faster", "",
-         "durable", replicas.ONE, P99, "libraft"),
-    Pair("Without a sync, libraft's 99th percentile is {} lower", "",
-         "durable-variants", replicas.UNSYNCED, P99, "libraft"),
-    Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet after "
-         "{ours} (`patience: short`)", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
-    Pair("In an idle cluster of 16, a Corosync node sends {theirs}, Coronet's {ours}",
-         "", "large", "16 nodes", large.IDLE_SENT),
-    Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
-         "", "large", "32 nodes", large.IDLE_CPU)]
 
 
 def with_unit(value: float, figure: str) -> str:
@@ -120,21 +93,6 @@ def amount(cell: Cell, figure: str) -> str:
     return (str(cell) or "not measured") if cell.median is None else with_unit(cell.median, figure)
 
 
-def others_ahead(results: Results, each_once: bool = False) -> str:
-    """A list of the cases in which another system leads, the furthest first. each_once: only the
-    best case of each system."""
-    ahead = []
-    for pair in CONTESTED:
-        if (ratio := pair.ratio(results)) and ratio < 1 and (by := lead(*pair.cells(results))):
-            theirs, ours = pair.amounts(results)
-            ahead.append((ratio, pair.other.partition("-")[0],
-                          pair.title.format(by, theirs=theirs, ours=ours)))
-    shown: dict[str, str] = {}
-    for _, system, sentence in sorted(ahead):
-        shown.setdefault(system if each_once else sentence, f"- {sentence}.")
-    return "\n".join(shown.values())
-
-
 def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
     return plot.Bar(series, value, with_unit(value, figure), remark)
 
@@ -144,11 +102,12 @@ def pair_bars(results: Results, title: str, pairs: list[Pair]) -> str | None:
     for pair in pairs:
         theirs, ours = pair.cells(results)
         if theirs.median and ours.median:
+            remark = pair.verdict(results, "slower").replace(TIE, "")
             groups[pair.title, pair.detail] = [
                 bar(SERIES[pair.other], theirs.median, pair.figure),
-                bar(SERIES[CORONET], ours.median, pair.figure, pair.verdict(results, "slower"))]
-    return plot.bars(title, "Medians, on virtual devices. Beside Aeron, two nodes; otherwise "
-                     "three, on kernel sockets.", groups) if groups else None
+                bar(SERIES[CORONET], ours.median, pair.figure, remark)]
+    return plot.bars(title, "Medians; ratios are taken turn by turn. Beside Aeron, two polling "
+                     "nodes; otherwise three that sleep when idle.", groups) if groups else None
 
 
 def time_bars(results: Results) -> str | None:
@@ -171,7 +130,7 @@ def aeron_bars(results: Results) -> str | None:
         if bars := [bar(series, value, MESSAGES) for series, value in values.items() if value]:
             groups[size, "to two receivers"] = bars
     return plot.bars("Throughput on kernel sockets: longer is better",
-                     "Medians, on links that carry one packet at a time. "
+                     "Medians of three polling nodes. "
                      "Aeron's rate is that of its best setting.", groups) if groups else None
 
 
@@ -205,7 +164,8 @@ def failover_lines(results: Results) -> str | None:
     silent = panel(results, failover.PAUSE,
                    [("failover", failover.on(n, failover.SILENT)) for n in sizes])
     return lines("Time without delivery after a failure",
-                 "Milliseconds; Coronet has the short patience. Lower is better.",
+                 "Milliseconds; lower is better. Daemons sleep when idle. Coronet has fast "
+                 "failure detection.",
                  {failover.KILLED.capitalize(): {
                      series: [*first, *(seconds and seconds * 1e3 for seconds in larger[series])]
                      for series, first in killed.items()},
@@ -216,7 +176,7 @@ def failover_lines(results: Results) -> str | None:
 def large_lines(results: Results) -> str | None:
     points = [("large", large.of(n)) for n in large.SIZES]
     return lines("Large clusters on one machine",
-                 "Seconds, over encrypted knet, with the short patience; lower is better.",
+                 "Seconds, over encrypted knet, with fast failure detection; lower is better.",
                  {split_unit(figure)[0].capitalize(): panel(results, figure, points)
                   for figure in (large.START, large.PAUSE)},
                  plot.Axes("nodes", {float(n): str(n) for n in large.SIZES}, True))

@@ -161,6 +161,7 @@ def measure_all(sections: list[Section], args: argparse.Namespace) -> bool:
     if args.json:
         args.json.parent.mkdir(parents=True, exist_ok=True)
         results.save(args.json, kept)  # a path that cannot be written shows now
+    print("Figures are medians of the turns. Ratios are medians of each turn's ratio.\n")
     meter = stalls.Meter()
     for section in sections:
         print(f"== {section.name}: {section.summary}", flush=True)

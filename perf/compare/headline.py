@@ -2,6 +2,7 @@
 """The figures of the README. A row of its tables comes from one section, in which the systems took
 turns, so its figures compare. The marks of a wide spread are left to the manual."""
 
+import ahead
 import charts
 import tables
 from charts import Pair
@@ -19,21 +20,20 @@ def row(results: Results, pair: Pair, *between: str) -> list[str]:
 
 def beside_corosync(results: Results) -> str:
     """The pause stands outside the table because it has no ratio: Corosync's is a timeout."""
-    table = [["kernel UDP, three nodes, one configuration, encrypted", "Corosync", "Coronet",
+    table = [["three daemons that sleep when idle; encrypted UDP", "Corosync", "Coronet",
               "ratio"], *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS))]
     theirs, ours = charts.KILL.amounts(results)
-    return (f"{tables.markdown(table)}\n\nAfter `kill -9` of a daemon, delivery pauses for {ours} "
-            f"(Corosync: {theirs}). Coronet needs `patience: short` for that, which `coronet init "
-            "--patience short` writes; in Corosync's place it keeps Corosync's timeouts by "
-            "default.")
+    return (f"{tables.markdown(table)}\n\nWith fast failure detection (`patience: short`), killing "
+            f"a daemon pauses delivery for {ours} (Corosync: {theirs}). As Corosync's replacement, "
+            "Coronet defaults to Corosync's timeouts.")
 
 
 def beside_aeron(results: Results) -> str:
-    return tables.markdown([
-        ["one way, 64 B at random times, in-process, unencrypted",
-         "Aeron, sockets", "Coronet, sockets", "bare AF_XDP", "Coronet, DPDK on AF_XDP",
-         "DPDK against Aeron"],
-        *(row(results, pair, "sockets", "bare") for pair in charts.AT_RANDOM)])
+    table = tables.markdown([
+        ["two spinning in-process nodes; one way, 64 B at random times, unencrypted",
+         "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK on AF_XDP", "DPDK against Aeron"],
+        *(row(results, pair, "sockets") for pair in charts.AT_RANDOM)])
+    return f"{table}\n\nA third sender costs Coronet more network hops."
 
 
 def beside_libraft(results: Results) -> str:
@@ -47,12 +47,12 @@ def conditions(results: Results) -> str:
     shown = (charts.ROUND_TRIP, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
     cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
                          for pair in shown if pair.section in results)
-    return ("Figures are rounded medians on virtual devices; all nodes share "
-            f"{', or '.join(cpus)}, and ratios can differ by half between runs.")
+    return (f"Figures are medians; all nodes share {', or '.join(cpus)}. Ratios are medians of "
+            "paired runs, not quotients of the columns, and can vary by half.")
 
 
 def blocks(results: Results) -> dict[str, str]:
     """The text between each pair of markers, by their name."""
     parts = (beside_corosync, beside_aeron, beside_libraft, conditions)
     return {"headline": "\n\n".join(part(results) for part in parts),
-            "ahead": charts.others_ahead(results, each_once=True)}
+            "ahead": ahead.others_ahead(results, each_once=True)}

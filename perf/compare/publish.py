@@ -4,6 +4,9 @@
 docs/performance.md, docs/reference/measurements.md and docs/internals/counts.md from their
 templates beside this file, the plots in docs/img, and the headline of README.md.
 
+In a template, {{NAME: NODES}} stands for the table of a section or of summary.py. NODES says how
+many nodes there are and how they wait, and goes into the table's corner.
+
 If the result lacks a section, or is of a shortened run, no file is changed.
 """
 
@@ -15,9 +18,11 @@ import sys
 from pathlib import Path
 
 import paths  # before the modules that need it
+import ahead
 import charts
 import headline
 import results
+import summary
 import tables
 from results import Results
 from sections import SECTIONS
@@ -41,12 +46,19 @@ def template(page: str) -> str:
     return Path(__file__).with_name(f"{Path(page).name}.in").read_text(encoding="utf-8")
 
 
-def section_block(name: str, found: Results, said: set[str]) -> str:
-    """A section's table, and those of its remarks that no earlier section has `said`."""
-    sheet = found[name]
-    table, remarks = tables.published(SECTIONS[name], sheet)
-    remarks += [remark for remark in tables.remarks(sheet) if remark not in said]
-    said.update(note for note in sheet.notes if " is version " in note)
+def table_block(placeholder: str, found: Results, said: set[str]) -> str:
+    """A table, and those of its remarks that no earlier section has `said`."""
+    name, _, nodes = placeholder.partition(": ")
+    if not nodes:
+        raise ValueError(f"the template does not name the nodes of the table {name}")
+    if name in SECTIONS:
+        sheet = found[name]
+        table, remarks = tables.published(SECTIONS[name], sheet)
+        remarks += [remark for remark in tables.remarks(sheet) if remark not in said]
+        said.update(note for note in sheet.notes if " is version " in note)
+    else:
+        table, remarks = summary.TABLES[name](found), []
+    table[0][0] = "; ".join(filter(None, (nodes, table[0][0]))).replace("; [", " [")
     return "\n\n".join(filter(None, (tables.markdown(table) * (len(table) > 1), " ".join(remarks))))
 
 
@@ -86,16 +98,16 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         text, folder = template(page), os.path.relpath(IMAGES, Path(page).parent)
         # A section that has not run is left out, with a sentence that introduces it by a colon.
         for name in SECTIONS.keys() - found.keys():
-            text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + "}}\n\n", "", text)
+            text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + ": .*}}\n\n", "", text)
         text = re.sub(r"(?m)^(### .*\n\n(?=##)|## .*\n\n(?=## ))", "", text)  # and its heading
         blocks = {"machine": machine, "origins": origins(found),
-                  "ahead": charts.others_ahead(found),
+                  "ahead": ahead.others_ahead(found),
                   "stalls": results.number(max(sheet.stalls.get("longest_ms", 0)
                                                for sheet in found.values())),
                   **{f"{name}.svg": f"![{title}]({folder}/{name}.svg)" * (name in plots)
                      for name, (title, _) in charts.CHARTS.items()}}
         return re.sub(r"{{(.*?)}}", lambda m: blocks[m[1]] if m[1] in blocks
-                      else section_block(m[1], found, said), text)
+                      else table_block(m[1], found, said), text)
 
     return {**{page: fill(page) for page in PAGES}, "README.md": readme(root, found),
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}

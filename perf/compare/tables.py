@@ -2,6 +2,7 @@
 """A section's figures as a table, for the manual and for the terminal. The rules by which
 noise is kept out of both are here: verdict() for ratios, and noise_ms() for pauses."""
 
+import math
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -11,7 +12,7 @@ from section import BASELINE, HEADLINE_TURNS, NO_FAULT, Columns, Ratio, Section
 # Its first line has the columns' titles.
 Table = list[list[str]]
 COLUMNS_MAX = 6
-TIE, NOISE, STEADY = "no measurable difference", "below the noise", "consistently"
+TIE, NOISE = "no clear difference", "not measurable"
 
 
 def joined(parts: Iterable[object]) -> str:
@@ -36,10 +37,14 @@ def by_unit(sheet: Sheet) -> list[tuple[str, str, list[str]]]:
     return groups
 
 
-def times_better(ours: Cell, theirs: Cell, figure: str) -> float | None:
+def turn_ratios(ours: Cell, theirs: Cell, figure: str) -> Cell:
+    """How many times better ours is in each turn that both have had. A drift of the machine hits
+    both samples of a turn, so it cancels here, but not in a ratio of the two medians."""
     if not ours.median or not theirs.median:
-        return None
-    return ours.median / theirs.median if more_is_better(figure) else theirs.median / ours.median
+        return Cell()
+    above, below = (ours, theirs) if more_is_better(figure) else (theirs, ours)
+    return Cell([1 if a == b else a / b if b else math.inf
+                 for a, b in zip(above.samples, below.samples)])
 
 
 def factor(ratio: float) -> str:
@@ -48,37 +53,28 @@ def factor(ratio: float) -> str:
     return (number(ratio) if ratio >= 9.95 else f"{ratio:.1f}") + "×"
 
 
-def is_lower_in_each_turn(low: Cell, high: Cell) -> bool:
-    """A drift of the machine spreads both systems' samples, but not their order within a turn.
-    Equal systems keep one order through nine turns in one run of 256."""
-    return (len(low.samples) == len(high.samples) >= HEADLINE_TURNS
-            and all(a < b for a, b in zip(low.samples, high.samples)))
-
-
-def lead(ours: Cell, theirs: Cell) -> str | None:
-    """By how much one of the two leads: a factor, STEADY, or None for a tie. There is no factor if
-    the turns overlap, or the medians differ by no more than the larger spread. A single trial
-    counts as having the spread SPREAD_MAX. Both medians must be above 0."""
-    low, high = sorted((ours, theirs), key=lambda cell: cell.median or 0)
-    assert low.median and high.median
-    ratio = high.median / low.median
-    spread = max(SPREAD_MAX if cell.spread is None else cell.spread for cell in (low, high))
-    if factor(ratio) == factor(1):
+def clear_ratio(ratios: Cell) -> float | None:
+    """The median of the turns' ratios, or None if noise can explain it. It must exceed the factor
+    between the middle turns' ratios, or one system must have won every turn. Equal systems do that
+    through nine turns in one run of 256; fewer turns must each be won by more than SPREAD_MAX."""
+    ratio, turns = ratios.median, ratios.samples
+    if not ratio or factor(ratio) == factor(1):
         return None
-    if low.middle[-1] < high.middle[0] and ratio > 1 + spread:
-        return factor(ratio)
-    return STEADY if is_lower_in_each_turn(low, high) else None
+    margin = 1 if len(turns) >= HEADLINE_TURNS else 1 + SPREAD_MAX
+    wins_all = min(turns) > margin or max(turns) < 1 / margin
+    repeats = len(turns) > 1 and max(ratio, 1 / ratio) * ratios.middle[0] > ratios.middle[-1]
+    return ratio if wins_all or repeats else None
 
 
 def verdict(ours: Cell, theirs: Cell, figure: str, better: str = "better",
             worse: str = "worse") -> str:
     """A ratio with its direction in a word, because a bare 0.8 reads as a win or as a loss.
     Pauses have none: one of the two is a timeout, so the ratio would only restate a setting."""
-    ratio = times_better(ours, theirs, figure)
-    if not ratio or is_pause(figure):
+    ratios = turn_ratios(ours, theirs, figure)
+    if not ratios.median or is_pause(figure):
         return ""
-    by = lead(ours, theirs)
-    return f"{by} {better if ratio > 1 else worse}" if by else TIE
+    ratio = clear_ratio(ratios)
+    return f"{factor(ratio)} {better if ratio > 1 else worse}" if ratio else TIE
 
 
 def noise_ms(section: Section, sheet: Sheet) -> float | None:
@@ -155,10 +151,10 @@ def published(section: Section, sheet: Sheet) -> tuple[Table, list[str]]:
     head, *body = table
     quiet = [line for line in body if set(line[1:]) - {""} == {NOISE}]
     if any(NOISE in text for line in body for text in line):
-        said.append(f"The noise is {number(noise_ms(section, sheet) or 0)} ms.")
+        said.append(f"A pause of up to {number(noise_ms(section, sheet) or 0)} ms is {NOISE} here.")
     if quiet:
         cases = (split_unit(line[0])[0].removesuffix(", delay") for line in quiet)
-        said.append(f"Rows {NOISE}: {'; '.join(cases)}.")
+        said.append(f"These cases caused no measurable pause: {'; '.join(cases)}.")
     return narrowed(one_unit([head, *(line for line in body if line not in quiet)])), said
 
 

@@ -18,6 +18,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "perf/compare"))
 
 import publish  # noqa: E402 (first, since it sets the path for the others)
+import ahead  # noqa: E402
 import charts  # noqa: E402
 import cpg_load  # noqa: E402
 import driver  # noqa: E402
@@ -33,7 +34,7 @@ from sections import SECTIONS, arrivals  # noqa: E402
 def made_up_result():
     """Every figure that charts.py picks, with Coronet four times as good as the others."""
     found = {name: Sheet(machine="2 cores of X, Linux 1") for name in SECTIONS}
-    for pair in charts.TIMES + charts.RATES + charts.AT_RANDOM + charts.CONTESTED:
+    for pair in charts.TIMES + charts.RATES + charts.AT_RANDOM + ahead.CONTESTED:
         ours, theirs = (49380, 12345) if more_is_better(pair.figure) else (20, 80)
         found[pair.section].add(pair.case, pair.system, {pair.figure: ours})
         found[pair.section].add(pair.case, pair.other, {pair.figure: theirs})
@@ -153,8 +154,11 @@ class Noise(unittest.TestCase):
         for ours, theirs, said in (
                 ([99, 100, 101], [109, 110, 111], "1.1× better"),
                 ([109, 110, 111], [99, 100, 101], "1.1× worse"),
-                ([99, 100, 101], [100, 300, 301], tables.TIE),  # the turns overlap
-                ([70, 100, 101], [119, 120, 121], tables.TIE),  # the spread is 31 %
+                ([99, 100, 101], [98, 300, 301], tables.TIE),  # each has won a turn
+                ([70, 100, 110], [119, 120, 121], tables.TIE),  # from 1.1× to 1.7×
+                ([10, 10, 10], [20, 30, 900], "3.0× better"),  # each turn is won by far
+                ([10, 0, 10], [20, 20, SATURATED], ""),
+                ([10, 10, 10], [20, 30, SATURATED], "3.0× better"),
                 ([100, 100], [102, 102], tables.TIE),  # it would read 1.0×
                 ([100], [114], tables.TIE), ([100], [120], "1.2× better"),
                 ([10], [99.9], "10× better"), ([10], [538], "54× better"),
@@ -163,10 +167,14 @@ class Noise(unittest.TestCase):
 
     def test_a_drift_hides_no_lead_in_each_of_nine_turns(self) -> None:
         theirs = [100, 400, 200, 800, 300, 600, 500, 900, 700]
-        ours = [1.3 * sample for sample in theirs]
-        self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), "consistently worse")
+        ours = [ratio * sample for ratio, sample in zip([1.05, 1.3, 2] * 3, theirs)]
+        self.assertEqual(tables.verdict(Cell(ours), Cell(theirs), P50), "1.3× worse")
         self.assertEqual(tables.verdict(Cell([99, *ours[1:]]), Cell(theirs), P50), tables.TIE)
-        self.assertEqual(tables.verdict(Cell(ours[:5]), Cell(theirs[:5]), P50), tables.TIE)
+        self.assertEqual(tables.verdict(Cell(ours[:6]), Cell(theirs[:6]), P50), tables.TIE)
+
+    def test_turns_that_only_one_system_has_had_give_no_ratio(self) -> None:
+        self.assertEqual(tables.verdict(Cell([20, 40]), Cell([10, 20, 90, 90, 90]), "[MB/s]"),
+                         "2.0× better")
 
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
@@ -177,15 +185,17 @@ class Noise(unittest.TestCase):
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
                                         "hang": {"etcd": 1590, CORONET: 19.5}}, 19.5)
         self.assertEqual(tables.published(SECTIONS["majority"], sheet), (
-            [["", "etcd", "Coronet"], ["hang, delay [ms]", "1,600", "below the noise"]],
-            ["The noise is 20 ms.", "Rows below the noise: cut."]))
+            [["", "etcd", "Coronet"], ["hang, delay [ms]", "1,600", "not measurable"]],
+            ["A pause of up to 20 ms is not measurable here.",
+             "These cases caused no measurable pause: cut."]))
 
     def test_so_is_one_no_longer_than_without_a_fault(self) -> None:
         sheet = sheet_of("[ms]", {NO_FAULT: {CORONET: 22}, "stop": {CORONET: 21},
                                   "silence": {CORONET: 23}}, 5)
         self.assertEqual(tables.published(SECTIONS["leader"], sheet), (
             [["", "Coronet, short patience"], ["silence [ms]", "23"]],
-            ["The noise is 22 ms.", "Rows below the noise: stop."]))
+            ["A pause of up to 22 ms is not measurable here.",
+             "These cases caused no measurable pause: stop."]))
 
     def test_other_figures_are_not(self) -> None:
         for name, figure in (("majority", "catches up [s]"), ("recovery", "[ms]")):
@@ -216,11 +226,11 @@ class Noise(unittest.TestCase):
         found["answer"].samples["round trip"]["aeron"] = {P50: [19], P99: [10]}
         found["leader"].samples["its host falls silent"]["etcd"]["[ms]"] = [5]
         found["answer"].samples["round trip"]["aeron-driver"] = {P50: [15]}
-        first, second, third = charts.others_ahead(found).splitlines()
+        first, second, third = ahead.others_ahead(found).splitlines()
         self.assertRegex(first, "etcd .* after 5 ms, Coronet after 20 ms")
         self.assertIn("2.0× faster at the 99th percentile", second)
         self.assertIn("driver answers 1.3× faster", third)
-        self.assertEqual(charts.others_ahead(found, each_once=True), f"{first}\n{second}")
+        self.assertEqual(ahead.others_ahead(found, each_once=True), f"{first}\n{second}")
 
 
 class Publishing(unittest.TestCase):
@@ -243,16 +253,16 @@ class Publishing(unittest.TestCase):
         found["nodes"].add_void("16 nodes", COROSYNC, "messages lost")
         found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
-        found["arrivals"].add("10,000 / 0", "sockets", {P50: 90})
-        found["arrivals"].add("10,000 / 0", "bare", {P50: 10})
+        found["arrivals"].samples["10,000 / 0"]["sockets"][P50] = [90]
+        del found["arrivals"].samples["5,000 / 5,000"]["sockets"]
         found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
                                       skipped="there is no guest")
         self.store_and_publish(found)
         for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
                      "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
-                     "10,000/s | 80 µs | 90 µs | 10 µs | 20 µs | 4.0× faster |",
+                     "10,000/s | 80 µs | 90 µs | 20 µs | 4.0× faster |",
                      "5,000/s each | 80 µs | not measured |", "49,000/s (libraft: 12,000/s)",
-                     "share 2 cores of X, and", "## Limits"):
+                     "share 2 cores of X. ", "## Limits"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |\n",
@@ -279,14 +289,44 @@ class Publishing(unittest.TestCase):
         self.assertLessEqual(len(self.text("README.md").split()), 900)
         self.assertNotRegex(self.text("README.md"), "†|not measured")
 
+    def test_the_main_page_is_short_and_has_no_footnotes(self) -> None:
+        page = (ROOT / publish.PAGE).read_text(encoding="utf-8")
+        self.assertLessEqual(len(page.split()), 1200)
+        self.assertNotIn("†", page)
+
+    def test_a_table_must_name_its_nodes(self) -> None:
+        found = made_up_result()
+        self.assertIn("| two nodes | Corosync |",
+                      publish.table_block("default: two nodes", found, set()))
+        self.assertRaisesRegex(ValueError, "nodes of the table default",
+                               publish.table_block, "default", found, set())
+
+    def test_every_ratio_is_the_median_of_the_turns_ratios(self) -> None:
+        """The turns give 3.0, 2.5 and 3.1. The medians, 250 and 100, would give 2.5."""
+        found, slow, fast = made_up_result(), [240, 250, 341], [80, 100, 110]
+        found["default"].samples[charts.ROUND_TRIP.case] = {COROSYNC: {P50: slow},
+                                                            CORONET: {P50: fast}}
+        found["durable"].samples["one in flight"] = {"libraft": {P50: fast}, CORONET: {P50: slow}}
+        self.store_and_publish(found)
+        for page in "README.md", publish.PAGE:
+            self.assertIn("| 250 µs | 100 µs | 3.0× faster |", self.text(page))
+            self.assertIn("libraft commits a single write 3.0× faster", self.text(page))
+        self.assertRegex(self.text("docs/img/times.svg"), "(?s)3.0× faster.*3.0× slower")
+        self.assertIn("3.0× better", self.text(publish.FURTHER))
+        found["default"].stalls = {"longest_ms": 0}
+        with contextlib.redirect_stdout(io.StringIO()) as terminal:
+            driver.show(SECTIONS["default"], found["default"])
+        self.assertIn("3.0× better", terminal.getvalue())
+
     def test_a_loss_is_called_one(self):
         found = made_up_result()
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
         found["arrivals"].samples["10,000 / 0"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
         self.assertIn("| 20 µs | 1.6× **slower** |", self.text("README.md"))
-        self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.PAGE))
-        self.assertRegex(charts.others_ahead(found), r"^(- libraft .* 1.6× faster .*\n?){2}$")
+        self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.FURTHER))
+        self.assertRegex(ahead.others_ahead(found),
+                         r"^(- Aeron .* 1.6× faster .*\n){2}(- libraft .* 1.6× faster .*\n?){2}$")
 
     def test_arrivals_fill_their_table_with_multiples_within_each_turn(self):
         found = made_up_result()
@@ -298,7 +338,7 @@ class Publishing(unittest.TestCase):
                                                     "baseline-xdp": {P50: 1, P99: 1}})
         self.store_and_publish(found)
         self.assertIn("| 10,000 / 0, p50 / p99 [× Aeron's] |  | 0.75† / 1 |\n",
-                      self.text(publish.PAGE))
+                      self.text(publish.FURTHER))
 
     def test_one_commit_needs_no_table(self):
         found = {name: Sheet(machine="X", commit="0123abcd") for name in ("cmap", "load")}
@@ -315,11 +355,11 @@ class Publishing(unittest.TestCase):
         self.assertNotIn("Soaks", self.text(publish.FURTHER))
         del found["apis"], found["neighbours"], found["pinned"]
         self.store_and_publish(found)
-        self.assertNotIn("## Clients", self.text(publish.FURTHER))
+        self.assertNotIn("\n## Clients", self.text(publish.FURTHER))
 
     def test_the_pages_have_each_section_once(self):
         template = "".join(map(publish.template, publish.PAGES))
-        self.assertEqual([name for name in SECTIONS if template.count(f"{{{{{name}}}}}") != 1], [])
+        self.assertEqual([name for name in SECTIONS if template.count(f"{{{{{name}: ") != 1], [])
 
     def test_a_partial_or_shortened_run_changes_nothing(self):
         found = made_up_result()

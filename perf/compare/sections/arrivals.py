@@ -36,9 +36,13 @@ PREFIXES = {BASELINE: "baseline-", CORONET: ""}
 LOSSLESS = ("bare", "memif", "baseline-memif")
 
 
+def variant(row: Arrivals) -> str:
+    return (f", bursts of {row.burst}" * (row.burst > 1) + ", SAFE" * row.safe
+            + f", {row.loss:g} % loss" * bool(row.loss))
+
+
 def title(row: Arrivals) -> str:
-    return (f"{row.rates[0]:,} / {row.rates[1]:,}" + f", bursts of {row.burst}" * (row.burst > 1)
-            + ", SAFE" * row.safe + f", {row.loss:g} % loss" * bool(row.loss))
+    return f"{row.rates[0]:,} / {row.rates[1]:,}{variant(row)}"
 
 
 def contenders(run: Run, bed: Testbed, aeron: AeronBuild | None) -> dict[str, Contender]:

@@ -46,7 +46,7 @@ CASES = {
     NO_FAULT: Case(lambda system, host: None, 0.3, (ETCD, CORONET)),
     "its program stops": Case(stop_program, 0.3, (ETCD, BASELINE, CORONET, EMBEDDED)),
     "its program stops, without a sync": Case(stop_program, 0.3, (BASELINE, CORONET), True),
-    "its daemon stops": Case(stop_daemon, 0.3, (BASELINE, CORONET)),
+    "the sequencer's daemon stops": Case(stop_daemon, 0.3, (BASELINE, CORONET)),
     SILENT: Case(silence, 4, (ETCD, CORONET, PROFILE))}
 
 

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The short tables of docs/performance.md. The reference has each section's whole table, with the
+marks of a wide spread."""
+
+from dataclasses import replace
+
+import charts
+from charts import Pair
+from results import Results, Sheet, number
+from section import P50, P99, Arrivals
+from sections import failover, replicas
+from tables import Table, joined
+
+ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
+            Arrivals((20000, 20000)), Arrivals((5000, 5000), loss=1))
+
+
+def compared(results: Results, rows: dict[str, Pair]) -> Table:
+    """A line for each label. All pairs have the same other system."""
+    other, = {charts.SERIES[pair.other].title for pair in rows.values()}
+    return [["", other, "Coronet", "Coronet is"],
+            *([label, *pair.amounts(results), pair.verdict(results, "**slower**")]
+              for label, pair in rows.items())]
+
+
+def percentiles(label: str, pair: Pair) -> dict[str, Pair]:
+    return {f"{label}, {name}": replace(pair, figure=pair.figure.replace("p50", name))
+            for name in ("p50", "p99")}
+
+
+def beside_corosync(results: Results) -> Table:
+    return compared(results, {
+        **percentiles("round trip", charts.ROUND_TRIP),
+        **{f"{pair.title}, {pair.detail}": pair for pair in charts.FLOODS},
+        "the same, Coronet with [AES-GCM](security.md)": replace(charts.FLOODS[-1], system="gcm")})
+
+
+def beside_aeron(results: Results) -> Table:
+    def times(pair: Pair, system: str) -> str:
+        cells = (sheet.cell(pair.case, system, figure) for figure in (P50, P99))
+        return joined(cell if cell.median is None else number(cell.median) for cell in cells)
+
+    sheet = results.get("arrivals", Sheet())
+    return [["p50 / p99 [µs]", "Aeron, sockets", "Coronet, sockets", "Coronet, AF_XDP",
+             "AF_XDP against Aeron, p50"],
+            *([f"{pair.title}, {pair.detail}",
+               *(times(pair, system) for system in (pair.other, "sockets", pair.system)),
+               pair.verdict(results, "**slower**")] for pair in map(charts.at_random, ARRIVALS))]
+
+
+def pauses(results: Results) -> Table:
+    in_profile = replace(charts.SILENCE, case=failover.SILENT_IN_PROFILE)
+    return [["", "Corosync", "Coronet"],
+            [failover.KILLED, *charts.KILL.amounts(results)],
+            [failover.SILENT, *charts.SILENCE.amounts(results)],
+            ["the same, with the [latency profile](tuning.md#the-latency-profile)",
+             *in_profile.amounts(results)]]
+
+
+def beside_libraft(results: Results) -> Table:
+    return compared(results, {
+        **percentiles("one write", charts.ONE_WRITE),
+        "one write, embedded nodes, p50": replace(charts.ONE_WRITE, system="embedded"),
+        replicas.MANY: charts.MANY_WRITES,
+        replicas.BULK: replace(charts.ONE_WRITE, case=replicas.BULK, figure=replicas.BANDWIDTH)})
+
+
+def beside_etcd(results: Results) -> Table:
+    return compared(results, percentiles("one request", charts.REQUEST))
+
+
+# By their names in the template.
+TABLES = {"beside-corosync": beside_corosync, "beside-aeron": beside_aeron, "pauses": pauses,
+          "beside-libraft": beside_libraft, "beside-etcd": beside_etcd}

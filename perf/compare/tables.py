@@ -101,7 +101,8 @@ def constants(section: Section, sheet: Sheet) -> dict[str, float]:
     found = {}
     for figure in sheet.figures(next(iter(sheet.samples))):
         values = {sheet.cell(case, system, figure).median
-                  for case, systems in sheet.samples.items() for system in systems}
+                  for case, systems in sheet.samples.items() for system in systems
+                  if system not in section.controls}
         if len(values) == 1 and (value := values.pop()) is not None:
             found[figure] = value
     return found

@@ -221,6 +221,14 @@ class Noise(unittest.TestCase):
                           ["one, p50 [us]", "150", "1.5× worse"]])
         self.assertIn("baseline", tables.cells(SECTIONS["service"], sheet)[0])
 
+    def test_nor_does_a_variant_of_the_baseline(self) -> None:
+        for name, system in (("sharing", CORONET), ("sharing-rates", CORONET),
+                             ("sharing-hot", "xdp")):
+            alone, beside = (sheet_of(P50, dict.fromkeys("abc", {system: 1, **more}))
+                             for more in ({}, {BASELINE: 2, "fixed": 3}))
+            self.assertEqual(tables.published(SECTIONS[name], alone),
+                             tables.published(SECTIONS[name], beside))
+
     def test_others_are_ahead_only_beyond_the_spread_and_the_furthest_is_first(self) -> None:
         found = made_up_result()
         found["answer"].samples["round trip"]["aeron"] = {P50: [19], P99: [10]}

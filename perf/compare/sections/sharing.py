@@ -21,9 +21,10 @@ from testbed import Link, Setup, Testbed
 
 FIXED = "fixed"
 FIXED_WINDOW = {"max_messages": 12, "window_size": 36}
-SYSTEMS = {**DAEMONS, FIXED: "a small fixed window"}
+SYSTEMS = {**DAEMONS, FIXED: "baseline, a small fixed window"}
 LINKS = {"deep": DEEP_HOSTS, "shallow": SHALLOW_PORTS}
 SENDERS = {"no flood": (), "host 1 floods": (1,), "host 3 floods": (3,), "all flood": THREE}
+HEADLINE = "deep, host 1 floods"
 TIMES = {"p50": "p50 [ms]", "p99": "p99 [ms]", "max": "longest [ms]"}
 DROPPED, CHANGES = "packets dropped [%]", "changes of membership"
 AT_START, ANSWERED = "longest at the start [ms]", "answers [1/s]"
@@ -56,11 +57,12 @@ def take_turns(run: Run, bed: Testbed, cases: Mapping[str, Callable[[], Figures]
 
     setups = {system: Setup(kind, "knet", realtime=realtime)
               for system, kind in run.daemons().items()}
-    setups[FIXED] = replace(setups.get(BASELINE, setups[CORONET]), totem=FIXED_WINDOW)
-    for _ in run.turns(TURNS):
+    if BASELINE in setups:
+        setups[FIXED] = replace(setups[BASELINE], totem=FIXED_WINDOW)
+    for turn in run.headline_turns([HEADLINE], DAEMONS, TURNS):
         for case, measure in cases.items():
             for system, setup in setups.items():
-                run.record(case, system, partial(on_new_ring, setup, measure))
+                turn.record(case, system, partial(on_new_ring, setup, measure))
 
 
 def answers(run: Run) -> None:
@@ -129,8 +131,8 @@ def writes(run: Run) -> None:
 
 
 ANSWERS = Section("sharing", "a peer's answer beside a flood, on slow links", answers, 480, SYSTEMS,
-                  on_request=True)
+                  on_request=True, controls=(FIXED,))
 RATES = Section("sharing-rates", "a flood with loss, delay, stalls or a TCP flow", rates, 360,
-                SYSTEMS, on_request=True)
+                SYSTEMS, on_request=True, controls=(FIXED,))
 WRITES = Section("sharing-writes", "a lone durable write beside a flood", writes, 150,
                  {name: DAEMONS[name] for name in (BASELINE, CORONET)}, on_request=True)

@@ -29,7 +29,9 @@ MULTIPLES = {**arrivals.MULTIPLES, FLOOD: "the flood [× Aeron's]"}
 def contenders(run: Run, bed: Pair) -> dict[str, Contender]:
     every = arrivals.contenders(run, bed, AeronBuild.of(run))
     del every["bare"]
-    on_xdp = every.get(arrivals.PREFIXES[BASELINE] + "xdp", every["xdp"])
+    if not run.options.baseline:
+        return every
+    on_xdp = every[arrivals.PREFIXES[BASELINE] + "xdp"]
     assert isinstance(on_xdp, Embedded)
     setup = replace(on_xdp.setup, totem={**on_xdp.setup.totem, "max_messages": 4})
     return {**every, FIXED: replace(on_xdp, setup=setup)}
@@ -62,5 +64,5 @@ def beside_long_messages(run: Run) -> None:
 SECTION = Section(
     "sharing-hot", "short messages beside long ones, one way, beside Aeron", beside_long_messages,
     300, {**{system: title for system, title in arrivals.SECTION.systems.items()
-             if system != "bare"}, FIXED: "AF_XDP, `max_messages: 4`"},
-    on_request=True, controls=arrivals.SECTION.controls)
+             if system != "bare"}, FIXED: "baseline on AF_XDP, `max_messages: 4`"},
+    on_request=True, controls=(*arrivals.SECTION.controls, FIXED))

@@ -215,7 +215,7 @@ def filled_disks(args):
         for node in group.nodes:
             group.cluster.nodes[node].kind = args.new.kind()
         group.start()
-        manual_steps.follow(group, "Freeing disks that are full")
+        manual_steps.follow(group, "Freeing disks that are full", manual_steps.UPGRADING)
         expect(group.flood(ROOM_MIB), "the freed group stands still")
 
 

@@ -11,6 +11,7 @@ import harness  # noqa: F401
 from checks import expect
 
 MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/replica-operations.md"
+UPGRADING = MANUAL.parent / "reference/upgrading.md"
 
 
 def begin(g, node, *argv):
@@ -28,9 +29,9 @@ def finish(process, status=0, says=""):
     return text
 
 
-def follow(g, heading):
+def follow(g, heading, page=MANUAL):
     """Runs the commands in a section of the manual, with ledger.c as its service."""
-    section = MANUAL.read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    section = page.read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
     # A block for nodeN runs on each node in turn.
     section = re.sub(r"(?m)(^    nodeN# .*\n)+", lambda block: "".join(
         block[0].replace("nodeN#", f"node{node}#") for node in g.nodes), section)

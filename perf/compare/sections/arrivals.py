@@ -34,6 +34,9 @@ RINGS = {"hot": "a hot ring", "ordinary": "an ordinary ring"}
 PREFIXES = {BASELINE: "baseline-", CORONET: ""}
 # The bare device does not repair a loss, and memif does not pass the bridge.
 LOSSLESS = ("bare", "memif", "baseline-memif")
+# Above this rate, a short stall of the receiver overflows the bare device's queue, and the lost
+# message would void all of that device's rows [1/s].
+BARE_RATE_MAX = 20000
 
 
 def variant(row: Arrivals) -> str:
@@ -132,7 +135,8 @@ def without_loss(run: Run, aeron: AeronBuild | None, rows: Sequence[Arrivals]) -
         for turn in run.turns(HEADLINE_TURNS):
             found: dict[Arrivals, dict[str, Figures]] = {row: {} for row in rows}
             for system, contender in every.items():
-                if todo := [row for row in rows if run.wants(title(row), system)]:
+                if todo := [row for row in rows if run.wants(title(row), system)
+                            and (system != "bare" or max(row.rates) <= BARE_RATE_MAX)]:
                     with run.attempt(map(title, todo), system):
                         for row, figures in zip(todo, measure(run, contender, todo, turn)):
                             found[row][system] = figures

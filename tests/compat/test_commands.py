@@ -117,6 +117,13 @@ coronet replica mirror --once --assume-synced --group book --timeout 1 --clearte
 coronet replica dump :1 --follow --cert {dir}/absent --private-key {dir}/absent --ca {dir}/absent
 """.strip().splitlines()
 SINCE_0_6_0 = ["coronet init --mtu 9000 --config {dir}/m.conf --key {dir}/m.key 10.77.0.1"]
+SINCE_0_7_0 = """
+coronet replica trust --timeout 1 book 2
+coronet dpdk ports --json
+coronet dpdk capture -w {dir}/a.pcapng --port 0 --count 1 --duration 1 --snaplen 128
+coronet dpdk capture -w {dir}/b.pcapng -c 1 -s 128
+coronet-bench arrivals --json --members 2 --count 20 --rate 200 & coronet-bench receive --members 2
+""".strip().splitlines()
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -170,6 +177,7 @@ def commands(args):
     lines += SINCE_0_4_0 if args.old.name in release.since("0.4.0") else []
     lines += SINCE_0_5_0 if args.old.name in release.since("0.5.0") else []
     lines += SINCE_0_6_0 if args.old.name in release.since("0.6.0") else []
+    lines += SINCE_0_7_0 if args.old.name in release.since("0.7.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

@@ -9,6 +9,7 @@ The short form takes the oldest and the newest release.
 """
 
 import concurrent.futures
+import copy
 import itertools
 import os
 import shutil
@@ -29,7 +30,7 @@ import many_nodes
 import netns
 import vsrun
 import watch_probes
-from checks import expect
+from checks import expect, expect_safe
 
 # Messages that each client must get from each node in every mix of versions.
 MESSAGES = 30
@@ -42,6 +43,9 @@ CIPHERS = {"clear": ({"crypto_cipher": "none", "crypto_hash": "none"}, ""),
            "sha512": ({"crypto_cipher": "none", "crypto_hash": "sha512"}, ""),
            "aes128, sha1": ({"crypto_cipher": "aes128", "crypto_hash": "sha1"}, ""),
            "aes256, sha256": ({}, ""), "AES-GCM": ({}, GCM)}
+# Options of vsclient for the two groups of a shared ring.
+GROUPS = {"long": ("--rate", 20, "--min", 300_000, "--max", 400_000),
+          "short": ("--random", "--rate", 60, "--max", 500)}
 FIREWALL = "nft 'table inet closed { chain c { type filter hook input priority 0; drop; }; }'"
 # A veth has only queue 0.
 NO_SOCKET = "net_af_xdp0,iface=eth0,start_queue=1"
@@ -146,6 +150,44 @@ def rolling(args):
         verdict = run.verdict(least=len(steps) * MESSAGES)
         run.stop()
     return f"{len(steps)} replacements, {len(written)} keys; {verdict}"
+
+
+def verdict_on(run, group):
+    """Judges the traces of one group's clients."""
+    own = copy.copy(run)
+    own.clients = [client for client in run.clients if group in client.proc.args]
+    return f"{group}: {own.verdict(least=MESSAGES)}"
+
+
+def shared_ring(args, is_hot):
+    """Each node floods one group and sends short messages to another. The release cannot read
+    a frame of short messages between two fragments of a long one, so it must never get one."""
+    def start_clients(*nodes):
+        for nodeid, (group, load) in itertools.product(nodes, GROUPS.items()):
+            run.client(nodeid, "--group", group, *load)
+        run.joined()
+
+    def interleaved():
+        return {i: run.fresh_figures(i)["srp.mcast_interleaved"] for i in upgraded}
+
+    upgraded = set()
+    with vsrun.Run(args.build, 3 if args.full else 2, hot_ring.POLLS if is_hot else None,
+                   seed=args.seed, kind=args.old.kind()) as run:
+        run.up()
+        start_clients(*run.nodes)
+        for tree, nodeid in itertools.product((args.new, args.old), run.nodes):
+            replace(run, nodeid, tree)
+            upgraded ^= {nodeid}
+            start_clients(nodeid)
+            before = interleaved()
+            wait_for_traffic(run)
+            hot_ring.becomes(run, is_hot)
+            if len(upgraded) == len(run.nodes):
+                hot_ring.grows(run, "srp.mcast_interleaved", 3)
+            else:
+                expect_safe(interleaved() == before, "a frame was interleaved beside the release")
+        run.finish()
+        return "; ".join(verdict_on(run, group) for group in GROUPS)
 
 
 def af_xdp(args, is_tunnel):
@@ -265,8 +307,8 @@ def failed_disk(args):
 
 
 def probes(args):
-    """Node 1 runs the release, which gets no probes and is not expected to send any. Its watcher
-    is today's, as when an embedded node starts with the old library."""
+    """Node 1 runs the release. Its watcher is today's, as when an embedded node starts with the
+    old library. Release 0.6.0 gets no probes, and is not expected to send any."""
     new = netns.Coronet.of_build(args.build)
     old = args.old.kind()
     home = os.path.join(isolate.directory(), "old-daemon")
@@ -280,7 +322,8 @@ def probes(args):
         run.begin(run.nodes)
         watch_probes.never_warned(run, run.nodes)
         counts = [watch_probes.counted(run, node) for node in (1, 2)]
-        expect(counts[0] == 0 and counts[1] != 0, f"nodes 1 and 2 got {counts} probes")
+        expect((counts[0] == 0) == (args.old.name == "0.6.0") and counts[1] != 0,
+               f"nodes 1 and 2 got {counts} probes")
         run.kill(1)
         run.reach([2, 3])
 
@@ -299,9 +342,13 @@ def main():
         *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
-        (f"{release.NEWEST}: a hot ring",
-         lambda a: hot_ring.stranger(a, release.beside(a, release.NEWEST).old.kind())),
-        ("0.6.0: probes", lambda a: probes(release.beside(a, "0.6.0"))),
+        *((f"0.7.0: a shared ring, {name}",
+           lambda a, h=is_hot: shared_ring(release.beside(a, "0.7.0"), h))
+          for name, is_hot in [("ordinary", False), *[("hot", True)] * args.full]),
+        (f"{release.NEWEST}: probes", lambda a: probes(release.beside(a, release.NEWEST))),
+        *[("0.6.0: a hot ring",
+           lambda a: hot_ring.stranger(a, release.beside(a, "0.6.0").old.kind())),
+          ("0.6.0: probes", lambda a: probes(release.beside(a, "0.6.0")))] * args.full,
         (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
         *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),

@@ -66,11 +66,12 @@ def table():
             for seconds in (0, step):
                 yield cut(f"upgrade, {version} on {' and '.join(map(str, old))}", 3, seconds,
                           reference=version, not_upgraded=old)
-    for old in STAGES:
-        for seconds in (1, 12):
-            yield Row(f"upgrade, {rows.release.NEWEST} on {' and '.join(map(str, old))}: node 3 "
-                      f"crashes for {seconds} s", faults.restart_and_wait(3, seconds),
-                      hosts=sbd.Sbd, reference=rows.release.NEWEST, not_upgraded=old)
+    for version in ("0.6.0", "0.7.0"):
+        for old in STAGES:
+            for seconds in (1, 12):
+                yield Row(f"upgrade, {version} on {' and '.join(map(str, old))}: node 3 "
+                          f"crashes for {seconds} s", faults.restart_and_wait(3, seconds),
+                          hosts=sbd.Sbd, reference=version, not_upgraded=old)
 
 
 if __name__ == "__main__":

@@ -62,6 +62,10 @@ def there_and_back(disk, args, commit, on_devices):
         volumes.expect_alarms(1, len(on_devices), 0)
 
 
+def release_0_7_0(disk, args):
+    there_and_back(disk, args, "05b5bbc3", [2])
+
+
 def release_0_6_0(disk, args):
     there_and_back(disk, args, "35d324b2", [2])
 
@@ -76,7 +80,7 @@ def release_0_4_0(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    releases = [release_0_6_0, release_0_5_0, *[release_0_4_0] * args.full]
+    releases = [release_0_7_0, release_0_5_0, *[release_0_6_0, release_0_4_0] * args.full]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])
 
 

@@ -11,6 +11,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <net/ethernet.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,10 +20,8 @@
 #define VERBS_DIR "/sys/class/infiniband_verbs"
 #define DEV_DIR   "/dev/infiniband"
 #define PORT_DIR  RDMA_DIR "/%s/ports/%u"
-/** Memory that a port locks with the usual settings, and some more [bytes]. */
-#define LOCKED_MIN (32u << 20)
-/** With two links the buffers of both ports are registered with each, and count twice. */
-#define LOCKED_MIN_TWO (3 * LOCKED_MIN)
+/** The largest MTU of an RDMA port [bytes]. */
+#define MTU_MAX 4096u
 /** Amazon's PCI vendor id. */
 #define VENDOR_EFA "0x1d0f"
 /** Bytes of a device's name, as in the kernel. */
@@ -340,17 +339,40 @@ static void check_verbs(struct cn_doctor *x, struct port *p)
 	}
 }
 
+/** Only on Ethernet does the interface's MTU limit the port's. */
+static bool has_small_mtu(const struct cn_doctor *x, unsigned link)
+{
+	char line[CN_DOCTOR_LINE];
+	uint8_t hardware[20];
+
+	return read_hardware(x, &(struct port){.link = link}, hardware) == ETH_ALEN &&
+	       cn_doctor_read(x, line, "/sys/class/net/%s/mtu", x->p->rdma->link[link].interface) &&
+	       strtoul(line, NULL, 10) < MTU_MAX;
+}
+
+/** What the daemon locks with the default settings, and some more. Buffers fit the larger MTU.
+ * With two links they are registered with both ports, and count twice. */
+static unsigned locked_mib(const struct cn_doctor *x)
+{
+	if (count_links(x) == 1) {
+		return has_small_mtu(x, 0) ? 48 : 80;
+	}
+	return has_small_mtu(x, 0) && has_small_mtu(x, 1) ? 112 : 192;
+}
+
 static void locked_memory(struct cn_doctor *x)
 {
 	uint64_t bytes = x->p->process.lockable;
+	unsigned needed_mib = locked_mib(x);
 
-	if (bytes >= (count_links(x) == 1 ? LOCKED_MIN : LOCKED_MIN_TWO)) {
+	if (bytes >> 20 >= needed_mib) {
 		cn_doctor_say(x, true, "RDMA: this process may lock enough memory");
 	} else {
 		cn_doctor_say(x, false,
-			"RDMA: this process may lock only %" PRIu64 " KiB of memory: "
+			"RDMA: this process may lock only %" PRIu64
+			" KiB of memory, and needs about %u MiB: "
 			"LimitMEMLOCK=infinity in its unit, `ulimit -l unlimited`, or CAP_IPC_LOCK",
-			bytes >> 10);
+			bytes >> 10, needed_mib);
 	}
 }
 

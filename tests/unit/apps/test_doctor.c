@@ -577,6 +577,12 @@ static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
 	p.process.lockable = 8u << 20;
 	assert_int_equal(examine(&p), 1);
 	assert_non_null(strstr(said, "may lock only 8192 KiB"));
+	p.process.lockable = 64u << 20;
+	put("/sys/class/net/eth0/mtu", "4200");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "needs about 80 MiB"));
+	put("/sys/class/net/eth0/mtu", "1500");
+	assert_int_equal(examine(&p), 0);
 	p.rdma = NULL;
 	assert_int_equal(examine(&p), 0);
 	assert_null(strstr(said, "RDMA"));

@@ -4,8 +4,9 @@
 Copied into the initramfs by kernel.py; never called on a machine. It talks to guest.py over a
 virtio port, one JSON object a line. From the host:
     {"setup": {...}}                           once; answered by {"ready": {...}}
-    {"start": ID, "argv", "env", "cwd"}        answered by {"id": ID, "out": text}..., then
+    {"start": ID, "argv", "env", "cwd", ...}   answered by {"id": ID, "out": text}..., then
                                                {"id": ID, "status": N}, N as a shell has it
+    {"input": text, "to": ID}                  for a command that was started with "has_input"
     {"signal": N, "to": ID}                    to the whole process group
     {"answer": KEY, ...}                       to a request of the guest's own
 Programs in the guest ask the host for something (inside.py) through the socket /run/host.sock: the
@@ -42,10 +43,11 @@ def open_port():
 
 
 class Command:
-    """A command that was started: its number, the end of the pipe that its output comes from."""
+    """A command that was started: its number, the end of the pipe that its output comes from,
+    and that of the pipe to its input, if it has one."""
 
-    def __init__(self, number, reader):
-        self.number, self.reader = number, reader
+    def __init__(self, number, reader, feeder):
+        self.number, self.reader, self.feeder = number, reader, feeder
 
 
 class Agent:
@@ -97,6 +99,13 @@ class Agent:
         """One line from the host."""
         if "start" in message:
             self.start(message)
+        elif "input" in message:
+            for command in self.commands.values():
+                if command.number == message["to"]:
+                    try:
+                        os.write(command.feeder, message["input"].encode())
+                    except BrokenPipeError:
+                        pass  # its status follows
         elif "signal" in message:
             for pid, command in self.commands.items():
                 if command.number == message["to"]:
@@ -131,6 +140,7 @@ class Agent:
         socket.sethostname("guest")
         unlimited = resource.RLIM_INFINITY
         resource.setrlimit(resource.RLIMIT_MEMLOCK, (unlimited, unlimited))
+        os.nice(wish["nice"])
         _lo_up()
         failed = [m for m in wish["modules"] if subprocess.run(
             ["/sbin/modprobe", m], env=self.env, check=False).returncode != 0]
@@ -141,16 +151,19 @@ class Agent:
     def start(self, message):
         """Starts a command in a process group of its own."""
         reader, writer = os.pipe()
+        source, feeder = (os.pipe() if message["has_input"]
+                          else (os.open("/dev/null", os.O_RDONLY), None))
         pid = os.fork()
         if pid == 0:
-            _become(message, writer, {**self.env, **message["env"]})
+            _become(message, source, writer, {**self.env, **message["env"]})
         try:
             os.setpgid(pid, pid)  # the child does it too: whoever is first
         except OSError:
             pass
+        os.close(source)
         os.close(writer)
         os.set_blocking(reader, False)
-        command = self.commands[pid] = Command(message["start"], reader)
+        command = self.commands[pid] = Command(message["start"], reader, feeder)
         self.selector.register(reader, selectors.EVENT_READ, lambda: self.on_output(command))
 
     def on_output(self, command):
@@ -182,6 +195,8 @@ class Agent:
             if command is not None:
                 while self.on_output(command):
                     pass
+                if command.feeder is not None:
+                    os.close(command.feeder)
                 code = os.waitstatus_to_exitcode(status)
                 self.send({"id": command.number, "status": code if code >= 0 else 128 - code})
 
@@ -217,14 +232,14 @@ def _lo_up():
         fcntl.ioctl(s, 0x8914, b"lo".ljust(16, b"\0") + flags)  # SIOCSIFFLAGS
 
 
-def _become(message, writer, env):
+def _become(message, source, writer, env):
     """In the child: the command, or a line that says why not and status 127."""
     try:
         os.setpgid(0, 0)
+        os.setpriority(os.PRIO_PROCESS, 0, message["nice"])
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        null = os.open("/dev/null", os.O_RDONLY)
-        for fd, of in ((0, null), (1, writer), (2, writer)):
+        for fd, of in ((0, source), (1, writer), (2, writer)):
             os.dup2(of, fd)
         os.closerange(3, 1024)
         os.chdir(message["cwd"])

@@ -16,14 +16,10 @@ import chain_check  # noqa: E402
 
 
 class Program:
-    """A node's client. Its commands go through a FIFO, since a guest's process has no input.
-    With `env`, `node` only names the FIFO, so that a node can have several."""
+    """A node's client, which takes commands on its input."""
 
-    def __init__(self, ring, node, argv, env=None):
-        self.guest, self.fifo = ring.g, f"/run/commands-{ring.model}-{node}"
-        self.guest.run(["sh", "-c", 'test -p "$0" || mkfifo "$0"', self.fifo])
-        self.process = self.guest.popen(["sh", "-c", 'exec "$@" <>"$0"', self.fifo, *argv],
-                                        env=env or ring.env(node))
+    def __init__(self, ring, node, argv):
+        self.process = ring.g.popen(argv, env=ring.env(node), has_input=True)
 
     def ask(self, command, pattern, repeat=False):
         """Waits until the answer to a command matches, and returns the match."""
@@ -33,9 +29,9 @@ class Program:
             if self.process.poll() is not None or time.monotonic() > deadline:
                 raise Failed(f"{command}: no {pattern} in:\n{self.process.text[-1000:]}")
             if due:
-                self.guest.run(["sh", "-c", 'echo "$1" >"$0"', self.fifo, command])
+                self.process.write(command + "\n")
             due = repeat
-            time.sleep(0.1)
+            time.sleep(0.25 if repeat else 0.1)
         return found
 
 
@@ -68,11 +64,17 @@ def check_datagrams(ring, build):
     kill_all(members.values())
 
 
-def check_service(ring, build, meanwhile=lambda: None):
-    """A client's requests are applied once: during meanwhile(), and before and after its replica
-    is killed."""
+def check_service(ring, build, meanwhile=lambda: None, requests=100):
+    """A client's requests are applied once: during meanwhile(), before it (so many), and after its
+    replica is killed (twice as many)."""
     def applied():
         return int(replicas[1].ask("state", r"(?m)^(\d+) ", repeat=True)[1])
+
+    def wait_applied(enough):
+        deadline = time.monotonic() + PATIENCE
+        while applied() < enough:
+            if time.monotonic() > deadline:
+                raise Failed(f"the client is not served: {client.text}")
 
     programs, prefix = os.path.join(build, "tests", "integration"), f"/run/chain-{ring.model}"
     addresses, key = {node: f"127.0.0.1:{7100 + node}" for node in NODES}, f"{prefix}.key"
@@ -85,13 +87,10 @@ def check_service(ring, build, meanwhile=lambda: None):
     client = ring.g.popen([
         f"{programs}/chain_client", f"to={','.join(addresses.values())}", f"key={key}", "follow=1",
         f"trace={prefix}-client.trace", "pause_ms=20", "connect_ms=60000", "timeout_ms=60000"])
-    replicas[0].ask("state", r"(?m)^\d{3,} ", repeat=True)
+    wait_applied(requests)
     meanwhile()
     kill_all(replicas[:1])
-    enough, deadline = applied() + 200, time.monotonic() + PATIENCE
-    while applied() < enough:
-        if time.monotonic() > deadline:
-            raise Failed(f"the client is not served any more: {client.text}")
+    wait_applied(applied() + 2 * requests)
     client.signal(signal.SIGTERM)
     if client.wait(PATIENCE) != 0:
         raise Failed(f"the client has failed: {client.text}")

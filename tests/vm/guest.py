@@ -35,6 +35,8 @@ FIRST_SLOT = 0x10
 MAX_NICS = 14
 # Names that are easier to remember than QEMU's. A virtio device behind an IOMMU has to know it.
 MODELS = {"virtio": "virtio-net-pci,disable-legacy=on,iommu_platform=on"}
+# These features are slow to emulate. With erms and fsrm, for one, memory is copied byte by byte.
+CPU = "max,-erms,-fsrm,-la57,-smap,-pku,-pks,-mpx"
 MEMORY_MIB = 2048
 BOOT_SECONDS = 400  # 100 where others leave little of the processors
 
@@ -79,6 +81,18 @@ class Process:
             self.guest.wait_for(lambda: self.status is not None, timeout, " ".join(self.argv))
         return self.status
 
+    def write(self, text):
+        """A short text for the input of a command that has one."""
+        self.guest.tell({"input": text, "to": self.number})
+
+    def ask(self, line, timeout=120):
+        """Writes a line, and returns the line that the command answers."""
+        known = len(self.chunks)
+        self.write(line + "\n")
+        with self.guest.changed:
+            self.guest.wait_for(lambda: b"\n" in b"".join(self.chunks[known:]), timeout, line)
+        return b"".join(self.chunks[known:]).decode()
+
     def signal(self, signum):
         """Sends a signal to the command and to what it has started (its process group)."""
         self.guest.tell({"signal": int(signum), "to": self.number})
@@ -88,12 +102,13 @@ class Guest:
     """A running guest. Use it as a context manager, or close() it."""
 
     def __init__(self, memory=MEMORY_MIB, cpus=2, nics=(), hugepages=0, iommu=False, modules=(),
-                 share_dir=None, append="", qemu_args=()):
+                 share_dir=None, append="", qemu_args=(), nice=0):
         """memory: [MiB]. nics: a list of "MODEL" or "MODEL@SEGMENT", MODEL a device of QEMU or
         "virtio", NICs of one SEGMENT (default 0) hear each other; they become n0, n1... hugepages:
         pages of 2 MiB. iommu: an Intel IOMMU, for vfio. modules: loaded before anything runs.
-        append: to the kernel's command line. Unavailable if a guest cannot be had here, GuestError
-        if it does not come up."""
+        append: to the kernel's command line. nice: of the agent and the commands of run().
+        Unavailable if a guest cannot be had here, GuestError if it does not come up."""
+        self.nice = nice
         self.changed = threading.Condition()
         self.processes = {}
         self.n_started = 0
@@ -112,7 +127,7 @@ class Guest:
             self._launch(image, _machine(memory, cpus, hugepages, iommu) + _nic_args(nics)
                          + list(qemu_args), _kernel_line(hugepages, iommu, append))
             self.tell({"setup": {"modules": list(modules), "modules_dir": image.modules,
-                                 "tools": os.path.join(HERE, "vmctl")}})
+                                 "tools": os.path.join(HERE, "vmctl"), "nice": nice}})
             with self.changed:
                 self.wait_for(lambda: self.ready is not None, BOOT_SECONDS, "the boot")
             self._check_ready(hugepages)
@@ -129,22 +144,22 @@ class Guest:
 
     # --- commands ------------------------------------------------------------------------------
 
-    def popen(self, argv, env=None, cwd=None, on_output=None):
+    def popen(self, argv, env=None, cwd=None, on_output=None, has_input=False, nice=0):
         """Starts a command; returns its Process. env: variables on top of the guest's own few. cwd:
         default /run/share. on_output: called with each piece of output, from another thread, which
-        must not wait for the guest."""
+        must not wait for the guest. has_input: for Process.write(); else it reads /dev/null."""
         with self.changed:
             self.n_started += 1
             process = Process(self, self.n_started, [str(a) for a in argv], on_output)
             self.processes[process.number] = process
         self.tell({"start": process.number, "argv": process.argv, "env": dict(env or {}),
-                   "cwd": cwd or "/run/share"})
+                   "cwd": cwd or "/run/share", "has_input": has_input, "nice": nice})
         return process
 
     def run(self, argv, timeout=120, check=True, **kw):
         """Runs a command to its end and returns its Process. A time limit kills it and raises
         TimeLimit; with check a status other than 0 raises GuestError."""
-        process = self.popen(argv, **kw)
+        process = self.popen(argv, nice=self.nice, **kw)
         try:
             process.wait(timeout)
         except TimeLimit as e:
@@ -288,7 +303,6 @@ class Guest:
             process.chunks.append(data)
             if process.on_output:
                 process.on_output(data)
-            return
         with self.changed:
             if "ready" in message:
                 self.ready = message["ready"]
@@ -317,7 +331,7 @@ def _machine(memory, cpus, hugepages, iommu):
     """The machine without its NICs."""
     if hugepages * 2 + 512 > memory:
         raise GuestError(f"{hugepages} hugepages need more memory than {memory} MiB")
-    args = ["-machine", "q35", "-accel", "tcg,thread=multi", "-cpu", "max", "-smp", str(cpus),
+    args = ["-machine", "q35", "-accel", "tcg,thread=multi", "-cpu", CPU, "-smp", str(cpus),
             "-m", f"{memory}M"]
     if iommu:
         args += ["-device", "intel-iommu,intremap=on,caching-mode=on"]
@@ -328,7 +342,8 @@ def _kernel_line(hugepages, iommu, append):
     """The kernel's command line. Without tsc=reliable the clock falls back to a slow one under
     load."""
     # On a busy host the timer's first ticks are late, and the kernel's check of them panics.
-    return " ".join(["no_timer_check",
+    # Without random addresses, QEMU's caches of translated code serve all processes of a program.
+    return " ".join(["no_timer_check norandmaps init_on_alloc=0 cryptomgr.notests",
                      "console=ttyS0 quiet panic=-1 mitigations=off audit=0 random.trust_cpu=on "
                      "tsc=reliable net.ifnames=0", f"hugepages={hugepages}" if hugepages else "",
                      "intel_iommu=on" if iommu else "", append])

@@ -6,7 +6,7 @@ import re
 import signal
 import time
 
-from vmtest import Failed  # first, because it puts tests/integration on the import path
+from vmtest import HERE, Failed  # first, because it puts tests/integration on the import path
 import netns
 import vscheck
 from checks import Unsafe
@@ -17,6 +17,25 @@ TOKEN_MS = 1500
 PATIENCE = 180
 # Models whose receive interrupt DPDK can sleep on.
 INTERRUPTS = ("vmxnet3", "virtio")
+# A daemon renews its counters at least so often [s].
+COUNTER_LAG = 0.2
+# Fewer deliveries than these say nothing about their order.
+DELIVERIES_MIN = 500
+
+
+def counter_reader(g):
+    """The guest's process of counters.py. It is started again if a failed part has ended it."""
+    argv = ["/usr/bin/python3", "-IS", os.path.join(HERE, "counters.py")]
+    running = [p for p in g.processes.values() if p.argv == argv and p.poll() is None]
+    return running[0] if running else g.popen(argv, has_input=True, nice=g.nice)
+
+
+def deliveries(path):
+    """How many messages a client has written into its trace so far."""
+    if not os.path.exists(path):
+        return 0
+    with open(path, encoding="ascii") as f:
+        return sum(line.startswith("M ") for line in f)
 
 
 class Ring:
@@ -63,10 +82,24 @@ class Ring:
         return text + (f"ipc {{\n\thugepages: no\n}}\ndpdk {{\n\tmemory: {memory}\n"
                        f"\thugepages: yes\n{ports}}}\n")
 
+    def peek(self, i, *names):
+        """Counters as the node has last published them; None for each if it does not answer."""
+        line = counter_reader(self.g).ask(" ".join([self.env(i)["CORONET_RUNTIME_DIR"], *names]))
+        return [None if word == "-" else int(word) for word in line.split()]
+
+    def counters(self, i, *names):
+        """Counters of a node that include all that has happened before this call."""
+        time.sleep(COUNTER_LAG)
+        deadline = time.monotonic() + 30
+        while None in (values := self.peek(i, *names)):
+            if time.monotonic() > deadline:
+                raise Failed(f"node {i} has no {names}:\n{self.daemons[i].text[-2000:]}")
+            time.sleep(COUNTER_LAG)
+        return values
+
     def counter(self, i, name):
-        """A counter of the node's statistics page. The command prints all that begin so."""
-        words = self.g.run([self.coronet, "stats", name], env=self.env(i)).text.split()
-        return int(words[words.index(name) + 1])
+        """One such counter."""
+        return self.counters(i, name)[0]
 
     def env(self, i):
         """Of the daemon and of its clients."""
@@ -79,25 +112,27 @@ class Ring:
         return [self.kind.daemon, "-f", "-c", f"{folder}/conf", "-n", str(i), "-E",
                 f"{folder}/engines"]
 
-    def start(self, i):
-        """A daemon; the next one waits until this one's device is up."""
-        self.daemons[i] = self.g.popen(self.argv(i), env={**self.env(i), **self.watch})
+    def start(self, *nodes):
+        """Starts daemons together, and waits until their devices are up."""
+        for i in nodes:
+            self.daemons[i] = self.g.popen(self.argv(i), env={**self.env(i), **self.watch})
+        for i in nodes:
+            self._wait_started(i)
+
+    def _wait_started(self, i):
         deadline = time.monotonic() + PATIENCE
         while self.members(i) is None:
             if self.daemons[i].poll() is not None or time.monotonic() > deadline:
                 raise Failed(f"node {i} does not come up:\n{self.daemons[i].text[-2000:]}")
-            time.sleep(1)  # each question takes processor time from the daemon
+            time.sleep(0.2)
 
     def members(self, i):
         """Members of the node's ring; None if it does not answer."""
-        got = self.g.run([self.coronet, "stats", "ring.members"], env=self.env(i), check=False)
-        words = got.text.split()
-        return int(words[-1]) if got.status == 0 and words and words[-1].isdigit() else None
+        return self.peek(i, "ring.members")[0]
 
     def sequence(self):
         """Number of the ring, as each node has it."""
-        got = [self.g.run([self.coronet, "stats", "ring.seq"], env=self.env(i)) for i in NODES]
-        return [p.text.split()[-1] for p in got]
+        return [self.counter(i, "ring.seq") for i in NODES]
 
     def shows(self, i, link, words, seconds=60):
         """Waits until `coronet dpdk ports` says one of these of a node's link."""
@@ -140,6 +175,9 @@ class Ring:
 
     def verdict(self):
         """Ends the clients and checks what they have got."""
+        deadline = time.monotonic() + PATIENCE
+        while sum(map(deliveries, self.paths)) < DELIVERIES_MIN and time.monotonic() < deadline:
+            time.sleep(0.2)
         for c in self.clients:
             c.signal(signal.SIGTERM)
         for c in self.clients:
@@ -149,7 +187,7 @@ class Ring:
         text = vscheck.summary(self.paths)
         if found:
             raise Unsafe("\n".join(found + [text]))
-        if int(text.split(" and got ")[1].split(",")[0]) < 500:
+        if int(text.split(" and got ")[1].split(",")[0]) < DELIVERIES_MIN:
             raise Failed(f"too little went through to say anything: {text}")
         return text
 

@@ -5,7 +5,7 @@ Short messages pass a flood."""
 import os
 import signal
 
-from guest_ring import NODES, PATIENCE
+from guest_ring import NODES, PATIENCE, deliveries
 from rdma_ring import Patient, address, ended_well
 import init_folder
 import vsrun
@@ -40,11 +40,7 @@ def beside_flood(r):
 
 
 def end(r):
-    def got():
-        with open(r.paths[0], encoding="ascii") as f:
-            return sum(line.startswith("M ") for line in f)
-
-    vsrun.wait_for(lambda: got() >= 260, PATIENCE, "the clients get too little")
+    vsrun.wait_for(lambda: deliveries(r.paths[0]) >= 260, PATIENCE, "the clients get too little")
     text = r.verdict()
     r.stop()
     ended_well(r)
@@ -52,15 +48,13 @@ def end(r):
 
 
 def ring(g, build, data, keyed):
-    """Three nodes share the guest's two emulated processors, so a round needs a long lease."""
+    """Three nodes share an emulated processor, so a round needs a long lease."""
     name = f"hot-{data}-{keyed}"
     key = {"crypto_cipher": "aes256", "crypto_hash": "sha256", "keyfile": f"/run/share/{name}/key"}
     r = Patient(g, build, data, "yield", name, token_lease=500, **(key if keyed else {}))
     with open(os.path.join(r.dir, "key"), "wb") as f:
         f.write(os.urandom(256))
-    for i in NODES:
-        r.start(i)
-    r.form()
+    r.up()
     for i in NODES:
         r.client(i, *ORDERS)
     takes_offers(r, NODES)

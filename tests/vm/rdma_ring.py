@@ -37,6 +37,9 @@ class Ring(guest_ring.Ring):
 
     def __init__(self, g, build, data, idle, name=None, **totem):
         self.data, self.totem = data, {"idle": idle, **totem}
+        if idle == "yield":
+            # Idle poll threads would take most of both CPUs from the programs that have work.
+            self.totem["poll_core"] = 1
         super().__init__(g, build, name or f"{data}-{idle}", None)
 
     def conf(self, i):
@@ -50,24 +53,21 @@ class Ring(guest_ring.Ring):
         return {**super().env(i), **{k: os.environ.get(k, v) for k, v in SANITIZERS.items()}}
 
     def stat(self, i, name):
-        """A counter of node i."""
-        got = self.g.run([self.coronet, "stats", f"rdma.{name}"], env=self.env(i), check=False)
-        words = got.text.split()
-        return int(words[-1]) if got.status == 0 and words and words[-1].isdigit() else None
+        """A counter of node i; None if its release has none of that name."""
+        time.sleep(guest_ring.COUNTER_LAG)
+        return self.peek(i, f"rdma.{name}")[0]
 
     def timeouts(self, i):
         """How often node i has lost the token, or waited out the consensus or a silence."""
-        lost, detected, consensus, silent = (
-            int(self.g.run([self.coronet, "stats", name], env=self.env(i))
-                .text.split()[1])
-            for name in ("memb.operational_token_lost", "memb.failures_detected",
-                         "memb.consensus_timeouts", "detector.silent"))
+        lost, detected, consensus, silent = self.counters(
+            i, "memb.operational_token_lost", "memb.failures_detected", "memb.consensus_timeouts",
+            "detector.silent")
         return [lost - detected, consensus, silent]
 
     def wait_stat(self, i, name, wanted, seconds=PATIENCE):
         """Waits until a counter has a value."""
         deadline = time.monotonic() + seconds
-        while self.stat(i, name) != wanted:
+        while self.peek(i, f"rdma.{name}") != [wanted]:
             if time.monotonic() > deadline:
                 raise Failed(f"node {i}: rdma.{name} is {self.stat(i, name)}, not {wanted}:\n"
                              + "".join(self.story(n) for n in NODES)
@@ -79,6 +79,11 @@ class Ring(guest_ring.Ring):
         said = [self.g.run([self.coronet, "rdma", what], env=self.env(i), check=False).text
                 for what in ("status", "stats")]
         return f"node {i}:\n" + "".join(said) + self.daemons[i].text[-1000:]
+
+    def up(self):
+        """Starts all daemons, and waits for their ring."""
+        self.start(*NODES)
+        self.form()
 
     def form(self, count=3, nodes=NODES):
         """Waits for a ring, all of whose nodes are connected to each other."""

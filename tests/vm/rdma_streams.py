@@ -43,19 +43,13 @@ class Ring(Patient):
         return ["env", f"LD_LIBRARY_PATH={tree.libdir}", tree.daemon, *argv[1:-1],
                 f"{tree.libdir}/engines"]
 
-    def up(self):
-        for i in NODES:
-            self.start(i)
-        self.form()
-
     def writer(self, i):
         """A durable replica of the node's release."""
         argv = [os.path.join(self.build, "apps", "bench", "suite", "durable-writes")]
         if tree := self.old.get(i):
             argv = ["env", f"LD_LIBRARY_PATH={tree.libdir}",
                     *glob.glob(f"{glob.escape(tree.prefix)}/**/durable-writes", recursive=True)]
-        return durable_book.Program(self, f"{i}-writes", [*argv, f"dir=/run/{self.model}-{i}"],
-                                    self.env(i))
+        return durable_book.Program(self, i, [*argv, f"dir=/run/{self.model}-{i}"])
 
     def end(self, writers):
         """The logs are in the guest's memory, so they are removed."""
@@ -100,7 +94,7 @@ def flood(r):
         return r.counter(1, "core.direct_tx_dropped") + r.total("rdma.rx_drop_session", NODES[1:])
 
     argv = [os.path.join(r.build, "tests", "integration", "layer_member"), "datagrams"]
-    members = [durable_book.Program(r, f"{i}-flood", argv, r.env(i)) for i in NODES]
+    members = [durable_book.Program(r, i, argv) for i in NODES]
     members[0].ask("status", f"members={len(NODES)} ", repeat=True)
     waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
     before = dropped()
@@ -212,6 +206,7 @@ def killed(g, build):
     writers[2] = r.writer(3)
     bundles_arrive(r, writers[2], 3)
     bundles_arrive(r, writers[0], 1)
+    durable_book.kill_all(writers)  # their heartbeats would slow the service
     served = durable_book.check_service(r, build)
     r.end(writers)
     ended_well(r)
@@ -245,6 +240,23 @@ def there_and_back(g, args):
         r.wait_stat(i, "bulk_connected", len(NODES) - 1)
     r.end(writers.values())
     ended_well(r)
+
+
+def beside_newest(g, args):
+    """Node 2 runs the newest release. Its messages have one order with the others', and bundles
+    go both ways."""
+    r = Ring(g, args.build, "beside-newest", GCM)
+    r.old = {2: release.beside(args, release.NEWEST).old}
+    r.up()
+    writers = [r.writer(i) for i in NODES]
+    for i in NODES:
+        r.client(i, "--max", "3000", "--rate", "10")
+    for i in (1, 2):
+        bundles_arrive(r, writers[i - 1], i)
+    text = r.verdict()
+    r.end(writers)
+    ended_well(r)
+    return text
 
 
 def upgrade(g, args, version, cipher):
@@ -297,6 +309,7 @@ def parts(g, args):
             + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
                for cipher in (CBC, GCM)]
             + [("streams, filtered beside 0.5.0", lambda: filtered(g, args)),
+               (f"streams, beside {release.NEWEST}", lambda: beside_newest(g, args)),
                (f"streams, from {release.NEWEST} and back", lambda: there_and_back(g, args))]
             + [(f"streams, upgrade from {version}, {cipher}",
                 lambda v=version, c=cipher: upgrade(g, args, v, c))

@@ -112,9 +112,7 @@ def ring(g, build, data, idle, kills, full=True):
     before = resources(g)
     r = Ring(g, build, data, idle)
     said = []
-    for i in NODES:
-        r.start(i)
-    r.form()
+    r.up()
     for i in NODES:
         r.client(i)
     time.sleep(4)
@@ -188,7 +186,7 @@ def foreseen(g, r, text):
 
 def wrong(g, build):
     """What cannot be is refused with a reason and a remedy, at start and by a reload."""
-    r = Ring(g, build, "auto", "yield")
+    r = Ring(g, build, "auto", "block", "wrong")
     path = os.path.join(r.dir, "n1", "conf")
     with open(path, encoding="utf-8") as f:
         text = f.read()
@@ -456,9 +454,7 @@ def local_faults(g, build, patience):
 
     g.run(["ip", "link", "set", "e2", "mtu", "2200"])
     r = WithVotes(g, build, "auto", "block", f"local-{patience}", patience=patience, token=60000)
-    for i in NODES:
-        r.start(i)
-    r.form()
+    r.up()
     for fault, counter in ((readdress, "reopened"), (shrink, "reopened"), (reset, "port_changes")):
         before = r.stat(3, counter)
         fault()
@@ -510,7 +506,8 @@ def main():
     measured = [("hop", lambda: hop(g, args.build))] * (args.full and not sanitized)
     more = [("multicast", "block"), ("multicast", "spin"), ("rc", "yield"), ("rc", "spin")]
     kills = KILLED if args.full else KILLED[:1]
-    with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
+    # A ring's load keeps both CPUs busy while a part waits for a tool, so tools go first.
+    with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB, nice=-10) as g:
         parts = (measured + [
             ("wrong", lambda: wrong(g, args.build)),
             ("heal", lambda: heal(g, args.build)),

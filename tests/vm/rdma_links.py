@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two RDMA links, on two fabrics of soft RoCE, under encrypted messages and durable writes."""
+"""Two RDMA links, on two fabrics of soft RoCE, under encrypted messages and durable writes.
+
+The long form cuts each link at one node and at all, with each cipher and with embedded nodes, and
+reads the metrics and the locked memory. It also adds the second link to a running cluster."""
 
 import json
 import os
@@ -7,7 +10,7 @@ import re
 import signal
 
 import durable_book
-from guest_ring import NODES, PATIENCE
+from guest_ring import NODES, PATIENCE, deliveries
 from rdma_ring import add_fabric, address, ended_well
 import rdma_streams
 import vsrun
@@ -15,6 +18,9 @@ import vsrun
 # The link, and the nodes whose cables are pulled.
 CUTS = ((0, (2,)), (1, NODES), (1, (3,)), (0, NODES))
 SHORT_CUTS = CUTS[:2]
+# An interface's MTU must exceed the port's by so much [bytes].
+ROCE_HEADERS = 104
+WITHOUT_LOCKING = ("prlimit", "--memlock=65536", "setpriv", "--bounding-set=-ipc_lock")
 
 
 class Ring(rdma_streams.Ring):
@@ -62,37 +68,64 @@ class Ring(rdma_streams.Ring):
 
     def messages_arrive(self):
         """Waits until each client has got more than can have been under way."""
-        def got(path):
-            with open(path, encoding="ascii") as f:
-                return sum(line.startswith("M ") for line in f)
-
-        vsrun.wait_for(lambda: all(map(os.path.exists, self.paths)), PATIENCE, "no clients")
-        enough = {path: got(path) + 30 for path in self.paths}
-        vsrun.wait_for(lambda: all(got(path) >= n for path, n in enough.items()), PATIENCE,
+        enough = {path: deliveries(path) + 30 for path in self.paths}
+        vsrun.wait_for(lambda: all(deliveries(path) >= n for path, n in enough.items()), PATIENCE,
                        lambda: f"no messages arrive:\n{self.story(1)}")
+
+    def wait_shown(self, argv, *patterns):
+        """Waits until a program on node 1 prints all of these. One look is not enough, because a
+        stall of the guest takes the working link down for a moment too."""
+        def is_shown():
+            texts.append(self.g.run(argv, env=self.env(1), check=False).text)
+            return all(re.search(pattern, texts[-1]) for pattern in patterns)
+
+        texts = []
+        vsrun.wait_for(is_shown, 60, lambda: f"not all of {patterns} are in:\n{texts[-1]}")
+
+
+class Embedded(Ring):
+    """Applications with embedded nodes take the place of the daemons."""
+
+    def argv(self, i):
+        return [os.path.join(self.build, "tests", "integration", "embedded_node"),
+                *super().argv(i)[1:]]
 
 
 def tools_show(r, link, node):
-    """The tools of node 1 name the link to a node that is cut off there. `diagnose` blames no link
-    of a node that stalls, which an emulated one may."""
-    cfgtool = os.path.join(r.build, "apps", "corosync-tools", "corosync-cfgtool")
-    for argv, pattern in (
-            ([r.coronet, "diagnose"],
-             f"Link {link} to node {node} is down: .*rdma status|Node {node} .* has not run for"),
-            ([r.coronet, "rdma", "status"],
-             f"(?s)of rxe0: up.*link 1:.* up, RoCE, GID ::ffff:{address(1, 1)}.*"
-             f"link: {link} to node {node} at {address(node, link)}: down"),
-            ([cfgtool, "-s"], rf"LINK ID {link} \n(\t.*\n)*?\t.* {node}:\tdisconnected")):
-        text = r.g.run(argv, env=r.env(1), check=False).text
-        r.expect(re.search(pattern, text), f"no {pattern} in:\n{text}")
+    """The tools of node 1 name the link to a node that is cut off there."""
+    r.wait_shown([r.coronet, "diagnose"], f"Link {link} to node {node} is down: .*rdma status")
+    r.wait_shown([r.coronet, "rdma", "status"],
+                 f"(?s)of rxe0: up.*link 1:.* up, RoCE, GID ::ffff:{address(1, 1)}.*"
+                 f"link: {link} to node {node} at {address(node, link)}: down")
+    r.wait_shown([os.path.join(r.build, "apps", "corosync-tools", "corosync-cfgtool"), "-s"],
+                 rf"LINK ID {link} \n(\t.*\n)*?\t.* {node}:\tdisconnected")
 
 
-def cuts(g, build, cipher, full):
+def metrics_show(r, link, node):
+    """So do its metrics, which also have the link that serves instead, and both ports' counters."""
+    def sample(family, number, value):
+        return (rf'coronet_link_{family}{{.*peer="{node}".*link="{number}",'
+                rf'address="{address(node, number)}"}} {value}')
+
+    server = r.g.popen([r.coronet, "serve"], env=r.env(1), nice=r.g.nice)
+    r.wait_shown(["busybox", "wget", "-qO-", "http://127.0.0.1:9405/metrics"],
+                 sample("up", link, 0), sample("active", link, 0),
+                 sample("failures_total", link, "[1-9]"), sample("up", 1 - link, 1),
+                 sample("active", 1 - link, 1), sample("rtt_seconds", 1 - link, r"\d"),
+                 r"\ncoronet_rdma_rx_rc_total\S* [1-9]",
+                 r"\ncoronet_rdma_link1_rx_rc_total\S* [1-9]")
+    server.signal(signal.SIGTERM)
+    server.wait(60)
+
+
+def cuts(g, build, cipher, full, kind=Ring):
     """Cables are pulled amid writes. Messages and writes go on meanwhile, in the same ring."""
     def write(i):
         r.expect(rdma_streams.write(writers[i - 1], 4, size=20000)[1] == 0, "writes have failed")
 
     def cut_each():
+        for i in NODES:
+            r.client(i, "--max", "3000", "--rate", "3")
         for link, nodes in CUTS if full else SHORT_CUTS:
             r.wait_links()
             writers[nodes[0] - 1].ask("load 20000 2 10", "writes=")
@@ -102,18 +135,18 @@ def cuts(g, build, cipher, full):
             r.wait_links(link, nodes)
             if len(nodes) == 1:
                 tools_show(r, link, nodes[0])
+                if full:
+                    metrics_show(r, link, nodes[0])
             r.cables(link, nodes, "up")
         r.wait_links()
 
     add_fabric(g, 1)
-    r = Ring(g, build, f"links-{cipher}", cipher)
+    r = kind(g, build, f"links-{kind.__name__}-{cipher}", cipher)
     r.up()
     writers = [r.writer(i) for i in NODES]
-    for i in NODES:
-        r.client(i, "--max", "3000", "--rate", "5")
     write(1)
     ring = r.sequence()
-    served = durable_book.check_service(r, build, cut_each) if full else cut_each()
+    served = durable_book.check_service(r, build, cut_each, 15) if full else cut_each()
     r.expect(r.sequence() == ring, "the ring has changed")
     r.expect(r.stat(2, "link1.rx_rc"), "link 1 has carried nothing")
     text = r.verdict()
@@ -160,9 +193,42 @@ def added(g, build):
     ended_well(r)
 
 
+def locked(g, build):
+    """A daemon locks a little less memory than `coronet doctor` asks for."""
+    def set_mtu(mtu):
+        for device in ("e0", "e10"):
+            g.run(["ip", "link", "set", device, "mtu", mtu])
+
+    def measure(mtu, n_links):
+        set_mtu(mtu + ROCE_HEADERS)
+        r.configure(n_links)
+        found = g.run([*WITHOUT_LOCKING, r.coronet, "doctor", "-n", "1",
+                       f"/run/share/{r.model}/n1/conf"], env=r.env(1), check=False).text
+        asked = re.search(r"RDMA: .* needs about (\d+) MiB", found)
+        r.start(1)
+        r.wait_stat(1, "mtu", mtu)
+        pinned = g.run(["sh", "-c", "grep -h VmPin /proc/[0-9]*/status"], check=False).text
+        r.stop()
+        mib = max(map(int, re.findall(r"(\d+) kB", pinned))) / 1024
+        text = f"MTU {mtu}, links {n_links}: {mib:.0f} MiB"
+        if not asked or not mib <= int(asked[1]) <= 1.5 * mib:
+            raise vsrun.Failed(f"{text}, but doctor says:\n{found}")
+        return text
+
+    add_fabric(g, 1)
+    r = Ring(g, build, "links-locked", rdma_streams.GCM)
+    try:
+        return "; ".join(measure(mtu, n_links) for mtu in (2048, 4096) for n_links in (1, 2))
+    finally:
+        set_mtu(1500)
+
+
 def parts(g, args):
     """For vmtest.parts()."""
     ciphers = [rdma_streams.GCM, *[rdma_streams.CBC, rdma_streams.CLEAR] * args.full]
     return ([(f"two links, {cipher}", lambda c=cipher: cuts(g, args.build, c, args.full))
              for cipher in ciphers]
-            + [("two links, added", lambda: added(g, args.build))] * args.full)
+            + [("two links, embedded",
+                lambda: cuts(g, args.build, rdma_streams.GCM, True, Embedded)),
+               ("two links, locked memory", lambda: locked(g, args.build)),
+               ("two links, added", lambda: added(g, args.build))] * args.full)

@@ -64,7 +64,7 @@ def check_datagrams(ring, build):
     kill_all(members.values())
 
 
-def check_service(ring, build, meanwhile=lambda: None, requests=100):
+def check_service(ring, build, meanwhile=lambda: None, requests=100, pause_ms=20):
     """A client's requests are applied once: during meanwhile(), before it (so many), and after its
     replica is killed (twice as many)."""
     def applied():
@@ -86,7 +86,8 @@ def check_service(ring, build, meanwhile=lambda: None, requests=100):
         replica.ask("status", f"state=ready .* current={len(NODES)} ", repeat=True)
     client = ring.g.popen([
         f"{programs}/chain_client", f"to={','.join(addresses.values())}", f"key={key}", "follow=1",
-        f"trace={prefix}-client.trace", "pause_ms=20", "connect_ms=60000", "timeout_ms=60000"])
+        f"trace={prefix}-client.trace", f"pause_ms={pause_ms}", "connect_ms=60000",
+        "timeout_ms=60000"])
     wait_applied(requests)
     meanwhile()
     kill_all(replicas[:1])

@@ -8,6 +8,7 @@ import json
 import os
 import re
 import signal
+import time
 
 import durable_book
 from guest_ring import NODES, PATIENCE, deliveries
@@ -55,7 +56,16 @@ class Ring(rdma_streams.Ring):
         def is_down(i, peer, number):
             return number == link and (i in cut or peer in cut)
 
+        def is_logged(i):
+            changes = re.findall(r"host: (\d) link: (\d) is (up|down)", self.daemons[i].text)
+            last = {(int(peer), int(number)): state for peer, number, state in changes}
+            return all((state == "down") == is_down(i, *path) for path, state in last.items())
+
         def is_settled(i):
+            # One tool after another would stall the daemons, and so keep their links down.
+            deadline = time.monotonic() + 5
+            while not is_logged(i) and time.monotonic() < deadline:
+                time.sleep(0.1)
             rows = json.loads(self.says(i, "status", "--json"))["link"]
             return {(row["node"], row["link"]): (row["up"], row.get("in_use"))
                     for row in rows if not row["local"]} == {
@@ -146,7 +156,8 @@ def cuts(g, build, cipher, full, kind=Ring):
     writers = [r.writer(i) for i in NODES]
     write(1)
     ring = r.sequence()
-    served = durable_book.check_service(r, build, cut_each, 15) if full else cut_each()
+    served = (durable_book.check_service(r, build, cut_each, requests=8, pause_ms=400) if full
+              else cut_each())
     r.expect(r.sequence() == ring, "the ring has changed")
     r.expect(r.stat(2, "link1.rx_rc"), "link 1 has carried nothing")
     text = r.verdict()

@@ -21,7 +21,7 @@ CUTS = ((0, (2,)), (1, NODES), (1, (3,)), (0, NODES))
 SHORT_CUTS = CUTS[:2]
 # An interface's MTU must exceed the port's by so much [bytes].
 ROCE_HEADERS = 104
-WITHOUT_LOCKING = ("prlimit", "--memlock=65536", "setpriv", "--bounding-set=-ipc_lock")
+WITHOUT_LOCKING = ("prlimit", "--memlock=65536", "setpriv", "--bounding-set=-all")
 
 
 class Ring(rdma_streams.Ring):

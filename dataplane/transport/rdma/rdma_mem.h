@@ -25,7 +25,7 @@ CN_MUST_CHECK int cn_rdma_mem_open(struct cn_rdma_port *const *ports, uint32_t n
 struct ibv_mr *cn_rdma_mem_region(struct cn_rdma_port *port, const struct cn_arena *a);
 /** Lets the port's device reach the memory. @return 0; -errno. @role helper */
 CN_MUST_CHECK int cn_rdma_mem_register(struct cn_rdma_port *port);
-/** The same, and errbuf [errlen] explains a failure. @role control, at start */
+/** The same, and errbuf [errlen] explains a failure. @return as there. @role control, at start */
 CN_MUST_CHECK int cn_rdma_mem_register_first(
 	struct cn_rdma_port *port, char *errbuf, uint32_t errlen);
 /** A shut port lets go of it, and the last one frees it; never opened is fine. @role control */

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 from functools import partial
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from hugepages import reserved
 PATIENCE_S = 120
 # So many faults at most are put down to pages that the kernel has moved meanwhile.
 MOVED_MAX = 16
+MEASUREMENTS_MAX, COMPACTION_S = 4, 30
 KEY = Knet(crypto="openssl")
 
 
@@ -64,6 +66,27 @@ def pages_moved():
     return int(found[1]) if found else 0
 
 
+def wait_for_compaction():
+    """Until no page has moved for two seconds. The kernel compacts in steps of half a second."""
+    moved, deadline = None, time.monotonic() + COMPACTION_S
+    while moved != (moved := pages_moved()) and time.monotonic() < deadline:
+        time.sleep(2)
+
+
+def without_compaction(measure):
+    """The counts of measure(). Faults beside the kernel's compaction of memory say nothing about
+    the node, so new nodes are measured after it. A page that they do not prefault faults again."""
+    for _ in range(MEASUREMENTS_MAX):
+        before = pages_moved()
+        found = measure()
+        moved = pages_moved() - before
+        if not 0 < sum(found.values()) <= min(moved, MOVED_MAX):
+            return found
+        print(f"void: {sum(found.values())} faults while the kernel moved {moved} pages")
+        wait_for_compaction()
+    raise NotRun(f"the kernel keeps compacting memory, which may explain the faults of {found}")
+
+
 def plain_program(args):
     program = f"{args.build}/tests/integration/page_faults"
     if re.search(r"lib[at]san", subprocess.run(["ldd", program], capture_output=True, text=True,
@@ -78,13 +101,14 @@ def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="n
         if hugepages == "yes" and not stack.enter_context(reserved(128)):
             raise NotRun("the host does not give hugepages")
         kinds = {nodeid: kind.of_build(args.build) for nodeid in (1, 2)}
-        moved = pages_moved()
-        found = counts(stack.enter_context(netns.Cluster(
-            kinds, transport, totem={"idle": "yield"},
-            extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n")), program, embedded)
+
+        def measure():
+            with netns.Cluster(kinds, transport, totem={"idle": "yield"},
+                               extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n") as cluster:
+                return counts(cluster, program, embedded)
+
+        found = without_compaction(measure)
     expect_equal("loads", len(found), 10)
-    if 0 < sum(found.values()) <= min(pages_moved() - moved, MOVED_MAX):
-        raise NotRun(f"the kernel has compacted memory, which may explain the faults of {found}")
     expect_equal("page faults", {load: count for load, count in found.items() if count}, {})
     return "none in five loads on both nodes"
 

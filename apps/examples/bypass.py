@@ -13,17 +13,16 @@ import os
 import statistics
 import subprocess
 import sys
-import time
 from pathlib import Path
 from typing import Any
 
+import memif_relay
 import three_nodes
-from networks import CPUS, KERNEL_UDP, MEMIF, Namespaces, Network, SoftRoce
+from networks import CPUS, KERNEL_UDP, MEMIF, Namespaces, Network, SoftRoce, memif_socket
 from three_nodes import Failed, Node, say, title
 
 ROUNDS = 3
 SECONDS = 0.5
-START_SECONDS = 60
 RUNS = itertools.count(1)
 # The two lines of each column's title, and its decimal places.
 COLUMNS = (("round trip", "p50 [us]", 1), ("round trip", "p99 [us]", 1), ("one way", "p50 [us]", 1),
@@ -107,26 +106,20 @@ class Trial:
         common = [f"--group=bypass-{next(RUNS)}", f"--members={len(self.nodes)}", "--json"]
         self.prepare()
         with contextlib.ExitStack() as running:
+            if self.label == MEMIF:
+                listener = running.enter_context(memif_relay.listening(memif_socket(self.nodes[1])))
             benches = []
             for node, mode in zip(self.nodes, itertools.chain(modes, itertools.repeat("receive"))):
                 benches.append(running.enter_context(self.start(node, [*mode.split(), *common])))
                 running.callback(benches[-1].kill)
-                self.await_device(node, benches[-1])
+            if self.label == MEMIF:
+                running.enter_context(memif_relay.connected(listener, memif_socket(self.nodes[0])))
             reports = [bench.communicate(timeout=120)[0] for bench in benches]
         for node, bench in zip(self.nodes, benches):
             if bench.returncode != 0:
                 raise Failed(f"coronet-bench {modes[0]} has ended with {bench.returncode} on "
                              f"{self.label}; its log is {node.dir}/log")
         return [json.loads(report) for report in reports]
-
-    def await_device(self, node: Node, bench: subprocess.Popen[bytes]) -> None:
-        """Waits until the next node may start."""
-        deadline = time.monotonic() + START_SECONDS
-        while not self.ring.network.is_listening(node, self.label):
-            if bench.poll() is not None or time.monotonic() > deadline:
-                raise Failed(f"node {node.number} does not start on {self.label}; its log is "
-                             f"{node.dir}/log")
-            time.sleep(0.02)
 
     def rate(self, size: int) -> float:
         """Messages a second from the first node to the second."""

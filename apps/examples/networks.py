@@ -38,8 +38,8 @@ def run(*argv: str) -> str:
 
 
 def memif_socket(node: Node) -> Path:
-    """Where node 2 gets the memory that it shares with node 1."""
-    return Path(node.dir).with_name("memif")
+    """The control socket of the node's device. Node 1 is the server."""
+    return Path(node.dir, "memif")
 
 
 class Network(ABC):
@@ -56,10 +56,6 @@ class Network(ABC):
     def contenders(self) -> list[str]:
         """The labels of what is measured beside kernel UDP."""
         return [self.label]
-
-    def is_listening(self, node: Node, label: str) -> bool:
-        """Whether the next node may start."""
-        return label != MEMIF or memif_socket(node).exists()
 
     @abstractmethod
     def build(self, nodes: list[Node], cleanup: contextlib.ExitStack) -> None:

@@ -37,6 +37,8 @@ static const uint32_t same_build[N] = {0, 0, 0, 1, 1};
 static const uint32_t two_builds[N] = {0, 0, 0, 1, 2};
 static const uint32_t padding[N] = {1, 2, 3, 4, 5};
 static const uint32_t *builds;
+/** The set of replicas for each value of `builds`. */
+static uint32_t with_build[N + 1];
 
 #define CODES_PER_REPLICA (1 + 3 * N_STATES)
 #define N_CODES           (100000u << N)
@@ -85,13 +87,8 @@ static uint32_t replies_of(const struct group *g, uint32_t i)
 
 static uint32_t voters_with(const struct group *g, uint32_t replies)
 {
-	uint32_t set = 0;
-
-	EACH(i, g->voters)
-	{
-		set |= (uint32_t)(replies_of(g, i) == replies) << i;
-	}
-	return set;
+	return g->voters &
+	       (replies == 0 ? with_build[0] | g->mended : with_build[replies] & ~g->mended);
 }
 
 /** What a replica has learnt; it may lack any of it. */
@@ -296,6 +293,10 @@ static void check_every_order(void)
 static void check(const uint32_t *chosen)
 {
 	builds = chosen;
+	memset(with_build, 0, sizeof with_build);
+	for (uint32_t i = 0; i < N; i++) {
+		with_build[builds[i]] |= 1u << i;
+	}
 	check_every_order();
 	check_every_majority_serves();
 }

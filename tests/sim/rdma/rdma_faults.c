@@ -121,7 +121,7 @@ static void receive_half(uint32_t host)
 
 	if (q != NULL && q->state == IBV_QPS_RTS && !q->half && q->srq->n != 0) {
 		q->half = true;
-		q->half_id = q->srq->id[--q->srq->n];
+		q->half_id = q->srq->id[fake_srq_slot(q->srq, --q->srq->n)];
 	}
 }
 

@@ -140,7 +140,9 @@ static void recovery__fails_after_the_frames_came__they_count_as_received(void *
 	cn_memb_world_down(&w, 2);
 	cn_memb_world_mark(&w);
 	while (w.wire.len == 0 || strstr(w.wire.text, "inner 1.5 3 of 3") == NULL) {
-		cn_memb_world_run(&w, CN_US(1));
+		for (const size_t searched = w.wire.len; w.wire.len == searched;) {
+			cn_memb_world_run(&w, CN_US(1));
+		}
 	}
 	w.loss = no_tokens;
 	cn_memb_world_run(&w, CN_MS(20));

@@ -629,7 +629,7 @@ void fabric_half_receive(uint32_t host, enum ibv_qp_type type)
 
 	cn_assert(!q->half && q->srq->n != 0);
 	q->half = true;
-	q->half_id = q->srq->id[--q->srq->n];
+	q->half_id = q->srq->id[fake_srq_slot(q->srq, --q->srq->n)];
 }
 
 void fabric_lose_receives(uint32_t host, uint32_t n)

@@ -36,10 +36,17 @@ struct fake_srq {
 	struct ibv_srq srq;
 	uint32_t cap;
 	uint32_t n;
-	bool refused; /**< a post to it was told to fail */
+	bool refused;   /**< a post to it was told to fail */
+	uint32_t first; /**< the oldest request's slot */
 	uint64_t id[RECVS];
 	struct ibv_sge sge[RECVS];
 };
+
+/** @return the slot of the request that has `i` older ones before it */
+static inline uint32_t fake_srq_slot(const struct fake_srq *s, uint32_t i)
+{
+	return (s->first + i) % RECVS;
+}
 
 /** One message on its way. */
 struct packet {

@@ -66,8 +66,8 @@ bool fabric_receive(struct fake_qp *q, const struct packet *p, uint32_t from)
 	if (s->n == 0) {
 		return false;
 	}
-	cn_assert(s->sge[0].length >= head + p->len);
-	to = (uint8_t *)(uintptr_t)s->sge[0].addr; // NOLINT(performance-no-int-to-ptr)
+	cn_assert(s->sge[s->first].length >= head + p->len);
+	to = (uint8_t *)(uintptr_t)s->sge[s->first].addr; // NOLINT(performance-no-int-to-ptr)
 	if (head != 0) {
 		put_head(to, from);
 	}
@@ -75,7 +75,7 @@ bool fabric_receive(struct fake_qp *q, const struct packet *p, uint32_t from)
 	if (fabric.tap != NULL) {
 		fabric.tap(q->host, head != 0, to + head, p->len);
 	}
-	add_completion(q->cq, &(struct ibv_wc){.wr_id = s->id[0],
+	add_completion(q->cq, &(struct ibv_wc){.wr_id = s->id[s->first],
 				      .opcode = IBV_WC_RECV,
 				      .byte_len = head + p->len,
 				      .qp_num = q->qp.qp_num,
@@ -84,8 +84,7 @@ bool fabric_receive(struct fake_qp *q, const struct packet *p, uint32_t from)
 				      .wc_flags = (p->imm ? (unsigned)IBV_WC_WITH_IMM : 0U) |
 						  (head != 0 ? IBV_WC_GRH : 0)});
 	s->n--;
-	memmove(s->id, s->id + 1, s->n * sizeof s->id[0]);
-	memmove(s->sge, s->sge + 1, s->n * sizeof s->sge[0]);
+	s->first = fake_srq_slot(s, 1);
 	return true;
 }
 
@@ -115,7 +114,7 @@ static void finish_receives(struct fake_qp *q)
 		complete(q, q->half_id, IBV_WC_WR_FLUSH_ERR);
 	}
 	for (uint32_t i = 0; i < q->own.n; i++) {
-		complete(q, q->own.id[i], IBV_WC_WR_FLUSH_ERR);
+		complete(q, q->own.id[fake_srq_slot(&q->own, i)], IBV_WC_WR_FLUSH_ERR);
 	}
 	q->own.n = 0;
 	if (q->srq != &q->own && !fabric.no_last_wqe) {
@@ -332,8 +331,8 @@ static int do_recv(struct ibv_srq *srq, struct ibv_recv_wr *wr, struct ibv_recv_
 			return errno;
 		}
 		cn_assert(s->n < s->cap && fabric_is_registered(srq->context, wr->sg_list));
-		s->id[s->n] = wr->wr_id;
-		s->sge[s->n++] = *wr->sg_list;
+		s->id[fake_srq_slot(s, s->n)] = wr->wr_id;
+		s->sge[fake_srq_slot(s, s->n++)] = *wr->sg_list;
 	}
 	return 0;
 }

@@ -36,9 +36,11 @@ if dep_verbs.found()
     'rdma_bulk': {'deps': [dep_rdma_bed], 'mutations': 500, 'runs': 300}}
 endif
 
+replay_lib = static_library('replay', 'replay.c', 'assert_fail.c', 'leaks.c',
+  include_directories: root_inc)
 foreach name, target : fuzz_targets
-  replay_exe = executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c', 'assert_fail.c',
-    'leaks.c',
+  replay_exe = executable('replay_' + name, 'fuzz_' + name + '.c',
+    objects: replay_lib.extract_all_objects(recursive: false),
     include_directories: root_inc,
     dependencies: target['deps'])
   test('fuzz_' + name, replay_exe,

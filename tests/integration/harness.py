@@ -10,7 +10,7 @@ import sys
 FOLDER = os.path.dirname(os.path.realpath(__file__))
 ROOT = os.path.dirname(os.path.dirname(FOLDER))
 
-sys.dont_write_bytecode = True
+sys.dont_write_bytecode = sys.pycache_prefix is None
 sys.path += [FOLDER, *sorted(entry.path for entry in os.scandir(FOLDER) if entry.is_dir()),
              os.path.join(ROOT, "apps", "examples")]
 sys.path.insert(0, os.path.join(ROOT, "python"))  # before an installed package

@@ -34,6 +34,11 @@ FIXTURES = "tests/lint/bad/"
 # Most of clang-tidy's time goes to the few functions that exhaust the static analyzer's limit of
 # 225,000 steps.
 SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
+# DPDK's headers include <immintrin.h>, which takes a third of the time of such a file. With this
+# macro clang declares only the instructions that the flags allow.
+FEWER_INTRINSICS = "-D__SCE__"
+# A heap on transparent hugepages saves a tenth of clang-tidy's time.
+LARGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"}
 
 
 def tree_files(root):
@@ -100,6 +105,8 @@ class CompileFlags:
                 flags += [word, next(words)]
             elif word.startswith(("-D", "-U", "-isystem", "-m")):
                 flags.append(word)
+        if "rte_config.h" in flags:
+            flags.append(FEWER_INTRINSICS)
         return flags + ["-I" + self.root, "-I" + os.path.join(self.root, "ipc-shm/include")]
 
 
@@ -127,7 +134,8 @@ def lint(root, cache, linter, path, arguments):
     if linter == "mypy":  # a cache for each thread: analysing the standard library takes seconds
         arguments = ["--cache-dir", os.path.join(cache, str(threading.get_ident())), *arguments]
     done = subprocess.run([linter, *arguments], cwd=root, stdin=subprocess.DEVNULL, check=False,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          env={**LARGE_PAGES, **os.environ})
     if done.returncode == 0:
         return None
     return f"{path}: refused by {linter}\n{done.stdout.decode(errors='replace').rstrip()}"

@@ -93,7 +93,10 @@ class Session:
         counts for this row of the report: (suite, name of the build, name of the check)."""
         env = {"CORONET_VM_CACHE": os.path.join(self.out, "vm"),
                "CORONET_COMPAT_CACHE": os.path.join(self.out, "compat"),
+               "PYTHONPYCACHEPREFIX": os.path.join(self.out, "pycache"),
                **SANITIZER_ENV, **os.environ, **variables}
+        # Python's bytecode is kept below out/, or each script would compile its modules twice.
+        env.pop("PYTHONDONTWRITEBYTECODE", None)
         env.pop("CORONET_TEST_FULL", None)
         if long:
             env["CORONET_TEST_FULL"] = "1"

@@ -15,7 +15,7 @@ import scripts
 from builds import ASAN, CLANG, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
 from history import WHOLE
 from report import NOT_RUN, PASSED, PASSED_BEFORE, Result
-from session import When
+from session import SANITIZER_ENV, When
 
 SYSTEMS = os.path.join(ROOT, "tests", "systems")
 
@@ -32,6 +32,9 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
               "test_tutorial.py", "test_restricted_hosts.py")
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
+# Simulated nodes allocate large pools, whose shadow memory is slow to fault in on small pages.
+ASAN_FOR_C_TESTS = os.environ.get(
+    "ASAN_OPTIONS", SANITIZER_ENV["ASAN_OPTIONS"] + ":no_huge_pages_for_shadow=0")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
@@ -148,7 +151,7 @@ def run_asan(session):
     lies in what is done, not in how often, so most forms stay short."""
     session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
     for suite in ("unit", "model", "fuzz", "sim", "integration"):
-        session.meson("asan", ASAN, suite, long=suite == "fuzz",
+        session.meson("asan", ASAN, suite, long=suite == "fuzz", ASAN_OPTIONS=ASAN_FOR_C_TESTS,
                       CORONET_TEST_QUICK="0" if session.full else "1")
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:

@@ -10,8 +10,13 @@ dep_cases = declare_dependency(
 # Optimizing the unit tests' own code takes longer than running it, so a build for checks leaves it
 # unoptimized. The product keeps the build's level, and so do tests that link dep_cases instead:
 # those that run long, such as models and fuzz targets, or must show what a compiler reorders.
+# Unoptimized code compiles faster if AddressSanitizer's checks are calls.
+quick_to_compile = ['-O0']
+if cc.get_id() == 'gcc'
+  quick_to_compile += '--param=asan-instrumentation-with-call-threshold=0'
+endif
 dep_unit = declare_dependency(dependencies: dep_cases,
-  compile_args: get_option('dassert') == 'on' ? ['-O0'] : [])
+  compile_args: get_option('dassert') == 'on' ? quick_to_compile : [])
 
 # Captured packets, and messages taken through all codecs; fuzz targets use the latter without
 # cmocka.

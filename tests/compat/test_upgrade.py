@@ -344,7 +344,7 @@ def main():
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         *((f"0.7.0: a shared ring, {name}",
            lambda a, h=is_hot: shared_ring(release.beside(a, "0.7.0"), h))
-          for name, is_hot in [("ordinary", False), *[("hot", True)] * args.full]),
+          for name, is_hot in (("ordinary", False), ("hot", True))),
         (f"{release.NEWEST}: probes", lambda a: probes(release.beside(a, release.NEWEST))),
         *[("0.6.0: a hot ring",
            lambda a: hot_ring.stranger(a, release.beside(a, "0.6.0").old.kind())),

@@ -64,9 +64,9 @@ def check_datagrams(ring, build):
     kill_all(members.values())
 
 
-def check_service(ring, build, meanwhile=lambda: None, requests=100, pause_ms=20):
+def check_service(ring, build, meanwhile=lambda wait_served: None, requests=100, pause_ms=20):
     """A client's requests are applied once: during meanwhile(), before it (so many), and after its
-    replica is killed (twice as many)."""
+    replica is killed (twice as many). meanwhile() gets a function that waits for new requests."""
     def applied():
         return int(replicas[1].ask("state", r"(?m)^(\d+) ", repeat=True)[1])
 
@@ -89,7 +89,7 @@ def check_service(ring, build, meanwhile=lambda: None, requests=100, pause_ms=20
         f"trace={prefix}-client.trace", f"pause_ms={pause_ms}", "connect_ms=60000",
         "timeout_ms=60000"])
     wait_applied(requests)
-    meanwhile()
+    meanwhile(lambda: wait_applied(applied() + 2))
     kill_all(replicas[:1])
     wait_applied(applied() + 2 * requests)
     client.signal(signal.SIGTERM)

@@ -87,14 +87,22 @@ class Ring:
         line = counter_reader(self.g).ask(" ".join([self.env(i)["CORONET_RUNTIME_DIR"], *names]))
         return [None if word == "-" else int(word) for word in line.split()]
 
-    def counters(self, i, *names):
-        """Counters of a node that include all that has happened before this call."""
-        time.sleep(COUNTER_LAG)
-        deadline = time.monotonic() + 30
-        while None in (values := self.peek(i, *names)):
-            if time.monotonic() > deadline:
-                raise Failed(f"node {i} has no {names}:\n{self.daemons[i].text[-2000:]}")
+    def fresh(self, i, *names):
+        """Counters that the node has published after this call has begun; None for each that its
+        release lacks."""
+        stale, deadline = None, time.monotonic() + PATIENCE
+        while time.monotonic() < deadline:
+            steps, *values = self.peek(i, "core.steps", *names)
+            if stale and steps and steps != stale:
+                return values
+            stale = stale or steps
             time.sleep(COUNTER_LAG)
+        raise Failed(f"node {i} publishes no counters:\n{self.daemons[i].text[-2000:]}")
+
+    def counters(self, i, *names):
+        """The same, of counters that it must have."""
+        if None in (values := self.fresh(i, *names)):
+            raise Failed(f"node {i} lacks one of {names}:\n{self.daemons[i].text[-2000:]}")
         return values
 
     def counter(self, i, name):

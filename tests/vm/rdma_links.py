@@ -133,7 +133,7 @@ def cuts(g, build, cipher, full, kind=Ring):
     def write(i):
         r.expect(rdma_streams.write(writers[i - 1], 4, size=20000)[1] == 0, "writes have failed")
 
-    def cut_each():
+    def cut_each(wait_served=lambda: None):
         for i in NODES:
             r.client(i, "--max", "3000", "--rate", "3")
         for link, nodes in CUTS if full else SHORT_CUTS:
@@ -142,6 +142,7 @@ def cuts(g, build, cipher, full, kind=Ring):
             r.cables(link, nodes, "down")
             write(nodes[0])
             r.messages_arrive()
+            wait_served()
             r.wait_links(link, nodes)
             if len(nodes) == 1:
                 tools_show(r, link, nodes[0])

@@ -54,8 +54,7 @@ class Ring(guest_ring.Ring):
 
     def stat(self, i, name):
         """A counter of node i; None if its release has none of that name."""
-        time.sleep(guest_ring.COUNTER_LAG)
-        return self.peek(i, f"rdma.{name}")[0]
+        return self.fresh(i, f"rdma.{name}")[0]
 
     def timeouts(self, i):
         """How often node i has lost the token, or waited out the consensus or a silence."""

@@ -150,7 +150,7 @@ def port_down(r, writers):
 
 
 def faults(g, build, cipher):
-    def meanwhile():
+    def meanwhile(_wait_served):
         write(writers[0], 2)
         r.wait_stat(1, "bulk_connected", 2)
         slow_link(r, writers[0])

@@ -63,6 +63,8 @@ def clear_ratio(ratios: Cell) -> float | None:
     margin = 1 if len(turns) >= HEADLINE_TURNS else 1 + SPREAD_MAX
     wins_all = min(turns) > margin or max(turns) < 1 / margin
     repeats = len(turns) > 1 and max(ratio, 1 / ratio) * ratios.middle[0] > ratios.middle[-1]
+    if len(turns) < HEADLINE_TURNS and min(turns) <= 1 <= max(turns):
+        return None  # three middle turns of five agree by chance in one run of six
     return ratio if wins_all or repeats else None
 
 

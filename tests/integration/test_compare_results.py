@@ -155,6 +155,7 @@ class Noise(unittest.TestCase):
                 ([99, 100, 101], [109, 110, 111], "1.1× better"),
                 ([109, 110, 111], [99, 100, 101], "1.1× worse"),
                 ([99, 100, 101], [98, 300, 301], tables.TIE),  # each has won a turn
+                ([100] * 5, [80, 120, 121, 122, 150], tables.TIE),  # also among five
                 ([70, 100, 110], [119, 120, 121], tables.TIE),  # from 1.1× to 1.7×
                 ([10, 10, 10], [20, 30, 900], "3.0× better"),  # each turn is won by far
                 ([10, 0, 10], [20, 20, SATURATED], ""),

@@ -325,6 +325,13 @@ static bool all_connected(const struct cn_transport *t)
 	return i == t->n_peers;
 }
 
+/** Nothing repeats a HOLD CANCEL. As a datagram it would be lost in an outage that ends before the
+ * other link takes over, and the ring would pause for longer than in a failover. */
+static bool needs_connections(const struct cn_transport *t, const struct cn_frame *f)
+{
+	return t->dual != NULL && cn_packet_classify(f->data, f->len) == CN_CLASS_HOLD_CANCEL;
+}
+
 static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 {
 	return t->group != NULL && datagram_len(t, f) <= t->datagram &&
@@ -336,7 +343,7 @@ static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 static bool send_all(struct cn_transport *t, struct cn_frame *f)
 {
 	struct outgoing o = {.frame = f, .to = CN_TO_ALL};
-	bool group = suits_group(t, f);
+	bool group = suits_group(t, f) && !needs_connections(t, f);
 	struct ibv_ah *ah = t->group;
 
 	if (t->group_control != NULL && cn_vital_class(f->data, f->len) == CN_POOL_RESERVE) {

@@ -155,6 +155,11 @@ static void await_batch(void)
 	load.batch_at = bed_now + CN_MS(cn_dual_world_below(load.pause_max_ms));
 }
 
+void cn_dual_world_send_now(void)
+{
+	load.batch_at = cn_ns_min(load.batch_at, bed_now);
+}
+
 void cn_dual_world_run(cn_ns time)
 {
 	for (cn_ns end = bed_now + time; bed_now < end && w->check.n == 0;) {

@@ -35,6 +35,8 @@ void cn_dual_world_init(uint64_t seed, bool verbose);
 void cn_dual_world_start(void);
 /** Lets time pass under load, or until a violation. */
 void cn_dual_world_run(cn_ns time);
+/** Ends the pause between two batches of messages. */
+void cn_dual_world_send_now(void);
 /** Closes the nodes, and checks that nothing is left of them. */
 void cn_dual_world_fini(void);
 

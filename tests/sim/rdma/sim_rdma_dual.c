@@ -232,6 +232,17 @@ static struct place any_place(uint32_t link)
 	return (struct place){bed_dual_hosts == ALL_HOSTS ? link : 1, hosts & bed_dual_hosts};
 }
 
+/** Messages are sent during an outage that ends before the other link takes over. */
+static void play_brief_outage(struct place at)
+{
+	strike(at, DROP);
+	cn_dual_world_send_now();
+	cn_dual_world_run(CN_MS(1 + below(10)));
+	repair(at, DROP);
+	cn_dual_world_run(CN_DUAL_WORLD_FAILOVER);
+	await_return();
+}
+
 static void start(uint64_t *marks)
 {
 	bed_dual_hosts = below(8) != 0 ? ALL_HOSTS : ALL_HOSTS & ~(1U << below(RING_NODES));
@@ -272,6 +283,9 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 		await_return();
 	}
 	check_standby();
+	if (below(2) == 0) {
+		play_brief_outage(any_place(0));
+	}
 	marks[GCM_ON_BOTH] += w->n_gcm[0] != 0 && w->n_gcm[1] != 0;
 	marks[BUNDLES_ON_BOTH] += bed[0].rail[1] != NULL && bed[0].rail[1]->rdma.rx_bundles != 0;
 	marks[OVER_50_MS] += w->longest > CN_MS(50);

@@ -98,6 +98,18 @@ static void a_link_that_is_held_down_serves_when_the_other_fails(void **state)
 	assert_int_equal(bed[1].n_got, 1);
 }
 
+static void a_hold_cancel_outlasts_an_outage_too_short_for_a_failover(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	fabric.dropping[0] = true;
+	send_packet(CN_TO_ALL, CN_WIRE_HOLD_CANCEL, 0);
+	fabric.dropping[0] = false;
+	fabric_pump();
+	bed_turn(100);
+	assert_int_equal(bed[1].n_got, 1);
+}
+
 // NOLINTNEXTLINE(readability-non-const-parameter): the fabric's signature
 static void record(uint32_t host, bool datagram, uint8_t *data, uint32_t len)
 {
@@ -260,6 +272,7 @@ int main(void)
 		CASE(a_frame_names_the_link_that_it_came_by),
 		CASE(a_dead_node_is_lost_and_doubles_no_data),
 		CASE(a_link_that_is_held_down_serves_when_the_other_fails),
+		CASE(a_hold_cancel_outlasts_an_outage_too_short_for_a_failover),
 		CASE(a_sealed_message_is_refused_on_the_other_link),
 		CASE(a_sleeper_wakes_for_both_links_and_for_pings),
 		CASE(a_node_needs_one_device_and_names_the_other),

@@ -325,8 +325,8 @@ static bool all_connected(const struct cn_transport *t)
 	return i == t->n_peers;
 }
 
-/** Nothing repeats a HOLD CANCEL. As a datagram it would be lost in an outage that ends before the
- * other link takes over, and the ring would pause for longer than in a failover. */
+/** Only a failover repeats a HOLD CANCEL. As a datagram it would be lost in an outage that ends
+ * before the other link takes over, and the ring would pause for longer than in a failover. */
 static bool needs_connections(const struct cn_transport *t, const struct cn_frame *f)
 {
 	return t->dual != NULL && cn_packet_classify(f->data, f->len) == CN_CLASS_HOLD_CANCEL;

@@ -28,7 +28,7 @@ jobs:
       name: stalls
       command: >-
         tests/run --stalls $(date +%Y%m%d) --suite integration --suite hostile --suite replicas
-        --suite disk --suite faults --suite diagnosis --suite dpdk --suite system
+        --suite disk --suite faults --suite diagnosis --suite dpdk --suite system --suite hot
         --suite monitoring --suite interop --suite parity --suite gfs2 --suite compat
       minutes: 180
   full:

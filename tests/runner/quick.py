@@ -4,7 +4,6 @@ the lints that the changed files need."""
 
 import dataclasses
 import os
-import re
 import subprocess
 
 import suites
@@ -15,6 +14,10 @@ LINTS = os.path.join(ROOT, "tests", "lint")
 # Meson tests that only a change below these folders can fail.
 ONLY_AFTER = {"can_fail_.*": ("tests/lint/", "tests/runner/", ".ci/", ".github/"),
               "lint_installed_headers|abi": ("ipc-shm/include/", "ipc-shm/lib/", "tests/data/abi/")}
+# Of the tests that the default tier defers, these are short here: the simulator runs a fifth of
+# its seeds, and the others run only after a change to what they test.
+SHORT_HERE = ("sim_quorum", "can_fail_new_files", "can_fail_tidy_cache")
+LEFT_OUT = [name for name in suites.DEFERRED if name not in SHORT_HERE]
 
 
 def _git(root, *arguments):
@@ -39,9 +42,9 @@ def changed_files(root=ROOT):
 
 def lint_names(changed):
     """A pattern for the meson tests of the suite lint that these changes need."""
-    left_out = [*suites.DEFERRED, *(names for names, folders in ONLY_AFTER.items()
-                                    if not any(path.startswith(folders) for path in changed))]
-    return re.compile(f"^(?!({'|'.join(left_out)})$)")
+    needless = [names for names, folders in ONLY_AFTER.items()
+                if not any(path.startswith(folders) for path in changed)]
+    return suites.all_but([*LEFT_OUT, *needless])
 
 
 def run_lint(session):
@@ -62,7 +65,7 @@ def run_lint(session):
 
 def meson_suite(name):
     """A step that runs a suite of meson tests but for the deferred."""
-    return lambda session: session.meson(name, BUILD, name, only=suites.NOT_DEFERRED,
+    return lambda session: session.meson(name, BUILD, name, only=suites.all_but(LEFT_OUT),
                                          CORONET_TEST_QUICK="1")
 
 

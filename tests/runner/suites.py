@@ -23,8 +23,9 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 # that runs them instead).
 DEFERRED = {"lint_format": ("lint", "tidy"), "lint_headers": ("lint", "headers"),
             "dpdk_cards": ("unit", "dpdk"), "sim_failover": ("unit", "swarm"),
-            "sim_scale": ("sim", "swarm")}
-NOT_DEFERRED = re.compile(f"^(?!({'|'.join(DEFERRED)})$)")
+            "sim_scale": ("sim", "swarm"), "sim_quorum": ("sim", "swarm"),
+            "sim_hot": ("sim", "swarm"), "ipc_killstep": ("integration", "faults"),
+            "can_fail_new_files": ("lint", "tidy"), "can_fail_tidy_cache": ("lint", "tidy")}
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
@@ -66,9 +67,14 @@ NOT_UNDER_QEMU = {
 }
 
 
+def all_but(names):
+    """A pattern for every meson test but these."""
+    return re.compile(f"^(?!({'|'.join(names)})$)")
+
+
 def meson_suite(name):
     """A step that runs the meson tests of this suite in the gcc build, but for the deferred."""
-    return lambda session: session.meson(name, GCC, name, only=NOT_DEFERRED)
+    return lambda session: session.meson(name, GCC, name, only=all_but(DEFERRED))
 
 
 def deferred(name):
@@ -248,8 +254,7 @@ def run_arm64(session):
     if os.path.exists(os.path.join(cache, "cross.ini")):
         for name, reason in NOT_UNDER_QEMU.items():
             session.report.write(f"  arm64: {name} is only compiled: qemu-user {reason}")
-        others = re.compile(f"^(?!({'|'.join(NOT_UNDER_QEMU)})$)")
-        session.meson("arm64", build, "unit", only=others, long=False)
+        session.meson("arm64", build, "unit", only=all_but(NOT_UNDER_QEMU), long=False)
 
 
 def run_debian13(session):
@@ -315,6 +320,9 @@ STAGES = ((
     Suite("fuzz", "ci", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),
     Suite("spin", "ci", "Promela models of replicas, leases and offers", ("spin",)),
+    # In this stage it gets the CPU that the guests leave idle.
+    Suite("tidy", "ci", "clang-format; the linters and the analyzers on new files", ("lint",),
+          run_tidy),
 ), (
     Suite("asan", "ci", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),
@@ -328,10 +336,10 @@ STAGES = ((
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("hostile", "ci", "real daemons against hostile clients and packets", CLUSTER),
     Suite("faults", "ci", "real daemons with failing disks, stuck threads, each form of UDP",
-          CLUSTER),
+          CLUSTER, deferred("faults")),
     Suite("system", "ci", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("diagnosis", "ci", "findings and the manual's procedures, over udpu and knet", CLUSTER),
-    Suite("hot", "ci", "the suites diagnosis and faults on hot rings; offers with the defaults",
+    Suite("hot", "ci", "hot rings through faults, and under the suites diagnosis and faults",
           CLUSTER, run_hot),
 ), (
     Suite("parity", "ci", "a fault harms clients, Pacemaker and sbd no more than on Corosync",
@@ -341,8 +349,6 @@ STAGES = ((
     Suite("monitoring", "ci", "Prometheus scrapes `coronet serve`; linters on its page",
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("headers", "ci", "each header compiles alone", (), deferred("headers")),
-    Suite("tidy", "ci", "clang-format; the linters and the analyzers on new files", ("lint",),
-          run_tidy),
 ), (
     Suite("seeds", "full", "every simulator on seeds that the date chooses"),
     Suite("gfs2", "full", "a fault harms GFS2 no more than on Corosync; in User-mode Linux",

@@ -3,16 +3,17 @@
 
 from dataclasses import replace
 
-from charts import Pair, at_random
+from charts import SHARED, Pair, at_random
 from cpg_load import MESSAGES, SIZES
+from flood_load import FLOOD
 from results import Results
 from section import P50, P99
-from sections import aeron, arrivals, large, leader, replicas
+from sections import aeron, arrivals, large, leader, replicas, sharing, sharing_hot
 from tables import factor
 
 # The strongest cases of other systems. Each title is a sentence that makes sense without the
-# others, and takes the factor, or {theirs} and {ours}. Cases with the same detail are variants, of
-# which the list has the worst for Coronet.
+# others, and takes the factor, or {theirs} and {ours}. Cases with the same title or detail are
+# variants, of which the list has the worst for Coronet.
 CONTESTED = [
     Pair("On sockets, Aeron's round trip is {} faster than an embedded node's", "",
          "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
@@ -21,13 +22,26 @@ CONTESTED = [
     Pair("Aeron's polling driver answers {} faster than Coronet's sleeping daemon",
          "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     # Aeron has no SAFE delivery, so it cannot be ahead in that.
-    *(replace(pair, detail=system, system=system, title="Aeron delivers {} faster than Coronet on "
-              f"{arrivals.NODES[system]} ({pair.title}, {pair.detail})")
+    *(replace(pair, detail=f"{system} {figure}", system=system, figure=figure,
+              title=f"{what} on {arrivals.NODES[system]} ({pair.title}, {pair.detail})")
       for pair in (at_random(row) for row in arrivals.ROWS if not row.safe)
-      for system in ("sockets", "xdp")),
+      for system in ("sockets", "xdp")
+      for figure, what in ((P50, "Aeron delivers {} faster than Coronet"),
+                           (P99, "Aeron's 99th percentile is {} lower than Coronet's"))),
     *(Pair(f"To two receivers on sockets, Aeron sends {size} messages {{}} faster", "rate",
            "rates", aeron.flood(size), MESSAGES, theirs, ours) for size in SIZES
       for theirs, ours in (("aeron-multicast", "embedded"), ("aeron-driver", "daemon"))),
+    *(Pair(f"{what} (Coronet on {arrivals.NODES[system]})", what,
+           "sharing-hot", case, figure, "aeron", system)
+      for case in sharing_hot.ROWS for system in ("sockets", "xdp")
+      for figure, what in ((P50, "Beside bulk data, Aeron's median latency is up to {} lower"),
+                           (P99, "Beside bulk data, Aeron's 99th percentile is up to {} lower"),
+                           (FLOOD, "Beside short messages, Aeron's bulk data is up to {} faster"))),
+    *(replace(SHARED, title=title, detail="", case=f"{link}, {who}", figure=figure)
+      for link in sharing.LINKS for who, senders in sharing.SENDERS.items() if senders
+      for figure, title in (
+          (SHARED.figure, "Beside bulk data on slow links, Corosync answers up to {} faster"),
+          (FLOOD, "Beside short messages on slow links, Corosync's bulk data is up to {} faster"))),
     Pair("libraft commits a single write {} faster than replicas that use daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
     Pair("libraft commits a single write {} faster than embedded replicas", "",

@@ -7,7 +7,7 @@ import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99, Arrivals
-from sections import aeron, arrivals, corosync, failover, large, replicas
+from sections import aeron, arrivals, corosync, failover, large, replicas, sharing
 from tables import TIE, clear_ratio, turn_ratios, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
@@ -58,6 +58,8 @@ def at_random(row: Arrivals) -> Pair:
 ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
 FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
           for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
+SHARED = Pair("round trip beside bulk data", "300 Mbit/s, unencrypted", "sharing", sharing.HEADLINE,
+              sharing.TIMES["p50"])
 KILL = Pair("pause after kill -9", "fast failure detection", "failover",
             failover.KILLED_BY_DEFAULT, failover.PAUSE)
 SILENCE = replace(KILL, title="pause for a silent host", case=failover.on(3, failover.SILENT))
@@ -70,7 +72,7 @@ REQUEST = Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "e
 # A plot has either times or rates, so that a longer bar means the same in all its rows.
 ON_XDP = "Coronet on AF_XDP"
 TIMES = [
-    ROUND_TRIP, KILL, SILENCE,
+    ROUND_TRIP, replace(SHARED, title="the same beside bulk data"), KILL, SILENCE,
     replace(AT_RANDOM[0], title="one way, at random times", detail=ON_XDP),
     Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),

@@ -21,7 +21,8 @@ def row(results: Results, pair: Pair, *between: str) -> list[str]:
 def beside_corosync(results: Results) -> str:
     """The pause stands outside the table because it has no ratio: Corosync's is a timeout."""
     table = [["three daemons that sleep when idle; encrypted UDP", "Corosync", "Coronet",
-              "ratio"], *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS))]
+              "ratio"],
+             *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS, charts.SHARED))]
     theirs, ours = charts.KILL.amounts(results)
     return (f"{tables.markdown(table)}\n\nWith fast failure detection (`patience: short`), killing "
             f"a daemon pauses delivery for {ours} (Corosync: {theirs}). As Corosync's replacement, "
@@ -44,10 +45,10 @@ def beside_libraft(results: Results) -> str:
 
 
 def conditions(results: Results) -> str:
-    shown = (charts.ROUND_TRIP, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
+    shown = (charts.ROUND_TRIP, charts.SHARED, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
     cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
                          for pair in shown if pair.section in results)
-    return (f"Figures are medians; all nodes share {', or '.join(cpus)}. Ratios are medians of "
+    return (f"Figures are medians; nodes share {', or '.join(cpus)}. Ratios are medians of "
             "paired runs, not quotients of the columns, and can vary by half.")
 
 

@@ -6,13 +6,15 @@ from dataclasses import replace
 
 import charts
 from charts import Pair
+from flood_load import FLOOD
 from results import Results, Sheet, number
 from section import P50, P99, Arrivals
 from sections import failover, replicas
 from tables import Table, joined
 
-ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
-            Arrivals((20000, 20000)), Arrivals((5000, 5000), loss=1))
+ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
+            Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((5000, 5000), burst=20),
+            Arrivals((5000, 5000), safe=True), Arrivals((5000, 5000), loss=1))
 
 
 def compared(results: Results, rows: dict[str, Pair]) -> Table:
@@ -48,6 +50,19 @@ def beside_aeron(results: Results) -> Table:
                pair.verdict(results, "**slower**")] for pair in map(charts.at_random, ARRIVALS))]
 
 
+def shared(results: Results, label: str, pair: Pair) -> Table:
+    return compared(results, {**percentiles(label, pair), "bulk data": replace(pair, figure=FLOOD)})
+
+
+def shared_links(results: Results) -> Table:
+    return shared(results, "round trip", charts.SHARED)
+
+
+def shared_cpus(results: Results) -> Table:
+    return shared(results, "one way",
+                  Pair("", "", "sharing-hot", "a flood, other host", P50, "aeron", "xdp"))
+
+
 def pauses(results: Results) -> Table:
     in_profile = replace(charts.SILENCE, case=failover.SILENT_IN_PROFILE)
     return [["", "Corosync", "Coronet"],
@@ -71,4 +86,5 @@ def beside_etcd(results: Results) -> Table:
 
 # By their names in the template.
 TABLES = {"beside-corosync": beside_corosync, "beside-aeron": beside_aeron, "pauses": pauses,
+          "shared-links": shared_links, "shared-cpus": shared_cpus,
           "beside-libraft": beside_libraft, "beside-etcd": beside_etcd}

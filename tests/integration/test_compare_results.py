@@ -301,7 +301,7 @@ class Publishing(unittest.TestCase):
     def test_the_main_page_is_short_and_has_no_footnotes(self) -> None:
         page = (ROOT / publish.PAGE).read_text(encoding="utf-8")
         self.assertLessEqual(len(page.split()), 1200)
-        self.assertNotIn("†", page)
+        self.assertNotRegex(page, r"†|void|\|  \|")
 
     def test_a_table_must_name_its_nodes(self) -> None:
         found = made_up_result()
@@ -326,6 +326,17 @@ class Publishing(unittest.TestCase):
         with contextlib.redirect_stdout(io.StringIO()) as terminal:
             driver.show(SECTIONS["default"], found["default"])
         self.assertIn("3.0× better", terminal.getvalue())
+
+    def test_a_shared_ring_shows_its_gain_and_its_cost(self) -> None:
+        found = made_up_result()
+        for name, case, other in (("sharing", charts.SHARED.case, COROSYNC),
+                                  ("sharing-hot", "a flood, other host", "aeron")):
+            found[name].samples[case][other]["the flood [MB/s]"] = [2 * 49380]
+        self.store_and_publish(found)
+        self.assertRegex(self.text("README.md"), r"beside bulk data.* 80 ms \| 20 ms \| 4.0× fast")
+        for other in "Corosync", "Aeron":
+            self.assertIn(f"{other}'s bulk data is up to 2.0× faster", self.text("README.md"))
+        self.assertEqual(self.text(publish.PAGE).count("49,000 MB/s | 2.0× **slower**"), 2)
 
     def test_a_loss_is_called_one(self):
         found = made_up_result()
@@ -363,8 +374,7 @@ class Publishing(unittest.TestCase):
         self.store_and_publish(found)
         self.assertNotIn("Soaks", self.text(publish.FURTHER))
         del found["apis"], found["neighbours"], found["pinned"]
-        self.store_and_publish(found)
-        self.assertNotIn("\n## Clients", self.text(publish.FURTHER))
+        self.assertNotIn("\n## Clients", publish.pages(self.tree, found)[publish.FURTHER])
 
     def test_the_pages_have_each_section_once(self):
         template = "".join(map(publish.template, publish.PAGES))

@@ -45,8 +45,7 @@ def main():
         command = [ROOT / "perf/compare/compare", "--build", args.build, "--json", result,
                    "--quick"]
         command += ["--aeron", os.environ["AERON_BUILD"]] if "AERON_BUILD" in os.environ else []
-        on_request = [*command, "--sections", "apis", "neighbours", "sharing", "sharing-rates",
-                      "sharing-hot", "sharing-writes"]
+        on_request = [*command, "--sections", "apis", "neighbours"]
         steps = (command, on_request,
                  [ROOT / "perf/compare/publish.py", "--root", tree, "--draft"])
         if any([subprocess.run(step, check=False).returncode for step in steps]):

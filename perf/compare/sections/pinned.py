@@ -59,4 +59,4 @@ def pinned(run: Run) -> None:
 
 SECTION = Section("pinned", "a client of a spinning daemon, busy and after a pause", pinned, 90,
                   {system: DAEMONS[system] for system in (BASELINE, CORONET)},
-                  (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)
+                  (Ratio("Coronet is", CORONET, BASELINE),))

@@ -14,7 +14,7 @@ import netns
 import systems
 from cpg_load import THREE
 from results import Figures
-from section import BASELINE, CORONET, DAEMONS, Run, Section
+from section import BASELINE, CORONET, DAEMONS, Columns, Run, Section
 from sections.replicas import SMALL
 from shaping import DEEP_HOSTS, SHALLOW_PORTS, Shape, shaped
 from testbed import Link, Setup, Testbed
@@ -24,7 +24,8 @@ FIXED_WINDOW = {"max_messages": 12, "window_size": 36}
 SYSTEMS = {**DAEMONS, FIXED: "baseline, a small fixed window"}
 LINKS = {"deep": DEEP_HOSTS, "shallow": SHALLOW_PORTS}
 SENDERS = {"no flood": (), "host 1 floods": (1,), "host 3 floods": (3,), "all flood": THREE}
-HEADLINE = "deep, host 1 floods"
+# Of the rows with a flood, this is Corosync's best.
+HEADLINE = "deep, host 3 floods"
 TIMES = {"p50": "p50 [ms]", "p99": "p99 [ms]", "max": "longest [ms]"}
 DROPPED, CHANGES = "packets dropped [%]", "changes of membership"
 AT_START, ANSWERED = "longest at the start [ms]", "answers [1/s]"
@@ -131,8 +132,8 @@ def writes(run: Run) -> None:
 
 
 ANSWERS = Section("sharing", "a peer's answer beside a flood, on slow links", answers, 480, SYSTEMS,
-                  on_request=True, controls=(FIXED,))
+                  columns=Columns.FIGURES, controls=(FIXED, TIMES["max"]))
 RATES = Section("sharing-rates", "a flood with loss, delay, stalls or a TCP flow", rates, 360,
-                SYSTEMS, on_request=True, controls=(FIXED,))
+                SYSTEMS, columns=Columns.FIGURES, controls=(FIXED,))
 WRITES = Section("sharing-writes", "a lone durable write beside a flood", writes, 150,
-                 {name: DAEMONS[name] for name in (BASELINE, CORONET)}, on_request=True)
+                 {name: DAEMONS[name] for name in (BASELINE, CORONET)}, columns=Columns.FIGURES)

@@ -65,4 +65,4 @@ SECTION = Section(
     "sharing-hot", "short messages beside long ones, one way, beside Aeron", beside_long_messages,
     300, {**{system: title for system, title in arrivals.SECTION.systems.items()
              if system != "bare"}, FIXED: "baseline on AF_XDP, `max_messages: 4`"},
-    on_request=True, controls=(*arrivals.SECTION.controls, FIXED))
+    controls=(*arrivals.SECTION.controls, FIXED))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A service with a large state, on disks of the size that the manual asks for."""
 
+import contextlib
 import os
 import subprocess
 import time
@@ -11,7 +12,6 @@ from chain import FIRST_HOST, Chain
 from checks import expect
 
 STATE_MIB, REQUEST_LEN = 200, 128 << 10
-SEGMENT_LEN = 16 << 20
 # The manual's room: three snapshots, the log that is kept, and 200 MiB.
 ROOM_MIB = 3 * STATE_MIB + 64 + 200
 STILL_S = 300
@@ -29,9 +29,15 @@ class Disks(Chain):
             os.truncate(path, length)
         return lengths
 
-    def _reusable_len(self, node):
-        """The trimmed segments that a replica keeps are room too."""
-        return SEGMENT_LEN * sum("/spare-" in path for path in self.files(node))
+    def _kept_len(self, node):
+        """The length of a replica's log and snapshot. The free space does not tell its room: spare
+        segments are room too, and so is a second snapshot that is about to fail."""
+        while True:
+            files = self.files(node)
+            snapshot = next(path for path in files if "/snapshot-" in path)
+            with contextlib.suppress(FileNotFoundError):  # a segment has just been renamed
+                return sum(512 * os.stat(path).st_blocks for path in files
+                           if path == snapshot or "/segment" in path)
 
     def run_short(self):
         """Other files leave too little room for a snapshot, and writes go on until that stops them.
@@ -42,8 +48,8 @@ class Disks(Chain):
         for _ in range(2):
             for node in self.nodes:
                 path = self.fill(node)
-                left = ((STATE_MIB - 20) << 20) - self._reusable_len(node)
-                os.truncate(path, max(os.path.getsize(path) - left, self.fillers[path]))
+                excess = ((ROOM_MIB - STATE_MIB + 20) << 20) - self._kept_len(node)
+                os.truncate(path, min(os.path.getsize(path), self.fillers[path] + max(excess, 0)))
             self.fresh_replicas()
             expect(not self.flood(STATE_MIB + 20), "the disks do not fill")
 

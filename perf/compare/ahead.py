@@ -31,7 +31,7 @@ CONTESTED = [
     *(Pair(f"To two receivers on sockets, Aeron sends {size} messages {{}} faster", "rate",
            "rates", aeron.flood(size), MESSAGES, theirs, ours) for size in SIZES
       for theirs, ours in (("aeron-multicast", "embedded"), ("aeron-driver", "daemon"))),
-    *(Pair(f"{what} (Coronet on {arrivals.NODES[system]})", what,
+    *(Pair(f"{what} (Coronet on {arrivals.NODES[system]})", "",
            "sharing-hot", case, figure, "aeron", system)
       for case in sharing_hot.ROWS for system in ("sockets", "xdp")
       for figure, what in ((P50, "Beside bulk data, Aeron's median latency is up to {} lower"),

@@ -58,12 +58,12 @@ def at_random(row: Arrivals) -> Pair:
 ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
 FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
           for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
-SHARED = Pair("round trip beside bulk data", "300 Mbit/s, unencrypted", "sharing", sharing.HEADLINE,
-              sharing.TIMES["p50"])
+SHARED = Pair("round trip beside bulk data", "unencrypted, 300 Mbit/s, deep queues", "sharing",
+              sharing.HEADLINE, sharing.TIMES["p50"])
 KILL = Pair("pause after kill -9", "fast failure detection", "failover",
             failover.KILLED_BY_DEFAULT, failover.PAUSE)
 SILENCE = replace(KILL, title="pause for a silent host", case=failover.on(3, failover.SILENT))
-AT_RANDOM = [at_random(Arrivals(rates)) for rates in ((10000, 0), (5000, 5000), (20000, 20000))]
+AT_RANDOM = [at_random(Arrivals(rates)) for rates in ((10000, 0), (5000, 5000), (50000, 50000))]
 ONE_WRITE = Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft")
 MANY_WRITES = Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE,
                    "libraft")

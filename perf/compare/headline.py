@@ -49,7 +49,7 @@ def conditions(results: Results) -> str:
     cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
                          for pair in shown if pair.section in results)
     return (f"Figures are medians; nodes share {', or '.join(cpus)}. Ratios are medians of "
-            "paired runs, not quotients of the columns, and can vary by half.")
+            "paired runs, not quotients of the columns, and can vary twofold.")
 
 
 def blocks(results: Results) -> dict[str, str]:

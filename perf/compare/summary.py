@@ -12,7 +12,7 @@ from section import P50, P99, Arrivals
 from sections import failover, replicas
 from tables import Table, joined
 
-ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
+ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
             Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((5000, 5000), burst=20),
             Arrivals((5000, 5000), safe=True), Arrivals((5000, 5000), loss=1))
 
@@ -50,17 +50,16 @@ def beside_aeron(results: Results) -> Table:
                pair.verdict(results, "**slower**")] for pair in map(charts.at_random, ARRIVALS))]
 
 
-def shared(results: Results, label: str, pair: Pair) -> Table:
-    return compared(results, {**percentiles(label, pair), "bulk data": replace(pair, figure=FLOOD)})
-
-
 def shared_links(results: Results) -> Table:
-    return shared(results, "round trip", charts.SHARED)
+    """Corosync answers too seldom here for a 99th percentile."""
+    return compared(results, {"round trip, p50": charts.SHARED,
+                              "bulk data": replace(charts.SHARED, figure=FLOOD)})
 
 
 def shared_cpus(results: Results) -> Table:
-    return shared(results, "one way",
-                  Pair("", "", "sharing-hot", "a flood, other host", P50, "aeron", "xdp"))
+    pair = Pair("", "", "sharing-hot", "a flood, other host", P50, "aeron", "xdp")
+    return compared(results, {**percentiles("one way", pair),
+                              "bulk data": replace(pair, figure=FLOOD)})
 
 
 def pauses(results: Results) -> Table:

@@ -206,6 +206,9 @@ static int open_rest(struct cn_control *c, uint64_t ring_seq)
 	if (rc == 0) {
 		rc = add_fd(c, cn_ring_id_store_fd(c->store), CN_CONTROL_STORE);
 	}
+	if (rc == 0) {
+		rc = add_fd(c, cn_office_fd(c->office), CN_CONTROL_OFFICE);
+	}
 	return rc;
 }
 
@@ -265,9 +268,6 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 		return CN_EXIT_RINGID;
 	}
 	rc = open_rest(c, ring_seq);
-	if (rc == 0) {
-		rc = add_fd(c, cn_office_fd(c->office), CN_CONTROL_OFFICE);
-	}
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "control plane: %s", strerrordesc_np(-rc));
 		return CN_EXIT_SERVICE;

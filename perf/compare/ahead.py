@@ -23,11 +23,11 @@ CONTESTED = [
          "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     # Aeron has no SAFE delivery, so it cannot be ahead in that.
     *(replace(pair, detail=f"{system} {figure}", system=system, figure=figure,
-              title=f"{what} on {arrivals.NODES[system]} ({pair.title}, {pair.detail})")
+              title=f"{what} (Coronet on {arrivals.NODES[system]}; {pair.title}, {pair.detail})")
       for pair in (at_random(row) for row in arrivals.ROWS if not row.safe)
       for system in ("sockets", "xdp")
-      for figure, what in ((P50, "Aeron delivers {} faster than Coronet"),
-                           (P99, "Aeron's 99th percentile is {} lower than Coronet's"))),
+      for figure, what in ((P50, "Aeron's median latency is {} lower"),
+                           (P99, "Aeron's 99th percentile is {} lower"))),
     *(Pair(f"To two receivers on sockets, Aeron sends {size} messages {{}} faster", "rate",
            "rates", aeron.flood(size), MESSAGES, theirs, ours) for size in SIZES
       for theirs, ours in (("aeron-multicast", "embedded"), ("aeron-driver", "daemon"))),

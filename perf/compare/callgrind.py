@@ -35,5 +35,6 @@ class Counter:
     def instructions(self) -> int:
         found = re.search(r"(?m)^totals: ([1-9]\d*)", self.profile())
         if not found:
-            raise Void("callgrind has counted nothing")
+            raise Void("callgrind has counted nothing; if LTO has inlined the counted function, "
+                       "give --build a build without LTO")
         return int(found[1])

@@ -56,9 +56,10 @@ def at_random(row: Arrivals) -> Pair:
 
 
 ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
+ON_UDPU = replace(ROUND_TRIP, title="the same on `udpu`", detail="unencrypted", section="latency")
 FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
           for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
-SHARED = Pair("round trip beside bulk data", "unencrypted, 300 Mbit/s, deep queues", "sharing",
+SHARED = Pair("round trip beside bulk data", "unencrypted, 300 Mbit/s, 8 MB queues", "sharing",
               sharing.HEADLINE, sharing.TIMES["p50"])
 KILL = Pair("pause after kill -9", "fast failure detection", "failover",
             failover.KILLED_BY_DEFAULT, failover.PAUSE)
@@ -79,7 +80,8 @@ TIMES = [
     ONE_WRITE, REQUEST]
 RATES = [
     *FLOODS,
-    Pair("throughput, 64 B", ON_XDP, "xdp", "64 B", MESSAGES, "aeron", "embedded"),
+    Pair("throughput, 64 B", f"{ON_XDP}; no IP fragments", "xdp", "64 B", MESSAGES, "aeron",
+         "embedded"),
     MANY_WRITES]
 
 

@@ -4,36 +4,34 @@ turns, so its figures compare. The marks of a wide spread are left to the manual
 
 import ahead
 import charts
+import summary
 import tables
 from charts import Pair
-from results import Results, Sheet
+from results import Results
 
 
-def row(results: Results, pair: Pair, *between: str) -> list[str]:
-    """between: further systems of the pair's case, whose figures stand between its two."""
-    sheet = results.get(pair.section, Sheet())
-    cells = [sheet.cell(pair.case, system, pair.figure)
-             for system in (pair.other, *between, pair.system)]
-    return [f"{pair.title}, {pair.detail}", *(charts.amount(cell, pair.figure) for cell in cells),
+def row(results: Results, pair: Pair) -> list[str]:
+    return [f"{pair.title}, {pair.detail}", *pair.amounts(results),
             pair.verdict(results, "**slower**")]
 
 
 def beside_corosync(results: Results) -> str:
     """The pause stands outside the table because it has no ratio: Corosync's is a timeout."""
-    table = [["three daemons that sleep when idle; encrypted UDP", "Corosync", "Coronet",
-              "ratio"],
-             *(row(results, pair) for pair in (charts.ROUND_TRIP, *charts.FLOODS, charts.SHARED))]
+    pairs = (charts.ROUND_TRIP, charts.ON_UDPU, *charts.FLOODS, charts.SHARED)
+    table = [["three daemons that sleep when idle; UDP, encrypted unless stated", "Corosync",
+              "Coronet", "ratio"],
+             *(row(results, pair) for pair in pairs)]
     theirs, ours = charts.KILL.amounts(results)
     return (f"{tables.markdown(table)}\n\nWith fast failure detection (`patience: short`), killing "
-            f"a daemon pauses delivery for {ours} (Corosync: {theirs}). As Corosync's replacement, "
-            "Coronet defaults to Corosync's timeouts.")
+            f"a daemon pauses delivery for {ours} (Corosync's defaults: {theirs}). As Corosync's "
+            "replacement, Coronet keeps those defaults.")
 
 
 def beside_aeron(results: Results) -> str:
     table = tables.markdown([
-        ["two spinning in-process nodes; one way, 64 B at random times, unencrypted",
-         "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK on AF_XDP", "DPDK against Aeron"],
-        *(row(results, pair, "sockets") for pair in charts.AT_RANDOM)])
+        ["two spinning in-process nodes; 64 B at random times, unencrypted; one-way p50 / p99 [µs]",
+         "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK (AF_XDP)", "DPDK against Aeron, p50"],
+        *(summary.one_way(results, pair) for pair in charts.AT_RANDOM)])
     return f"{table}\n\nA third sender costs Coronet more network hops."
 
 
@@ -48,7 +46,7 @@ def conditions(results: Results) -> str:
     shown = (charts.ROUND_TRIP, charts.SHARED, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
     cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
                          for pair in shown if pair.section in results)
-    return (f"Figures are medians; nodes share {', or '.join(cpus)}. Ratios are medians of "
+    return (f"All nodes share {', or '.join(cpus)}. Figures are medians. Ratios are medians of "
             "paired runs, not quotients of the columns, and can vary twofold.")
 
 

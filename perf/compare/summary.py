@@ -33,21 +33,28 @@ def percentiles(label: str, pair: Pair) -> dict[str, Pair]:
 def beside_corosync(results: Results) -> Table:
     return compared(results, {
         **percentiles("round trip", charts.ROUND_TRIP),
+        "round trip, p50, unencrypted `udpu`": charts.ON_UDPU,
         **{f"{pair.title}, {pair.detail}": pair for pair in charts.FLOODS},
         "the same, Coronet with [AES-GCM](security.md)": replace(charts.FLOODS[-1], system="gcm")})
 
 
-def beside_aeron(results: Results) -> Table:
-    def times(pair: Pair, system: str) -> str:
+def one_way(results: Results, pair: Pair) -> list[str]:
+    """A row of the section arrivals. It has both percentiles, since they can favour different
+    systems."""
+    def times(system: str) -> str:
         cells = (sheet.cell(pair.case, system, figure) for figure in (P50, P99))
-        return joined(cell if cell.median is None else number(cell.median) for cell in cells)
+        both = joined(cell if cell.median is None else number(cell.median) for cell in cells)
+        return both or "not measured"
 
-    sheet = results.get("arrivals", Sheet())
+    sheet = results.get(pair.section, Sheet())
+    return [f"{pair.title}, {pair.detail}", *map(times, (pair.other, "sockets", pair.system)),
+            pair.verdict(results, "**slower**")]
+
+
+def beside_aeron(results: Results) -> Table:
     return [["p50 / p99 [µs]", "Aeron, sockets", "Coronet, sockets", "Coronet, AF_XDP",
              "AF_XDP against Aeron, p50"],
-            *([f"{pair.title}, {pair.detail}",
-               *(times(pair, system) for system in (pair.other, "sockets", pair.system)),
-               pair.verdict(results, "**slower**")] for pair in map(charts.at_random, ARRIVALS))]
+            *(one_way(results, charts.at_random(row)) for row in ARRIVALS)]
 
 
 def shared_links(results: Results) -> Table:
@@ -74,8 +81,7 @@ def pauses(results: Results) -> Table:
 def beside_libraft(results: Results) -> Table:
     return compared(results, {
         **percentiles("one write", charts.ONE_WRITE),
-        "one write, embedded nodes, p50": replace(charts.ONE_WRITE, system="embedded"),
-        replicas.MANY: charts.MANY_WRITES,
+        "1,024 writes in flight": charts.MANY_WRITES,
         replicas.BULK: replace(charts.ONE_WRITE, case=replicas.BULK, figure=replicas.BANDWIDTH)})
 
 

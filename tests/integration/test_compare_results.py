@@ -180,7 +180,8 @@ class Noise(unittest.TestCase):
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
-        self.assertIn("for 20 ms (Corosync: 80 ms).", headline.beside_corosync(made_up_result()))
+        self.assertIn("for 20 ms (Corosync's defaults: 80 ms).",
+                      headline.beside_corosync(made_up_result()))
 
     def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
@@ -263,14 +264,18 @@ class Publishing(unittest.TestCase):
         found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
         found["arrivals"].samples["10,000 / 0"]["sockets"][P50] = [90]
+        found["arrivals"].samples["10,000 / 0"]["xdp"][P99] = [300]
+        found["latency"].add(charts.ON_UDPU.case, COROSYNC, {P50: 30})
+        found["latency"].add(charts.ON_UDPU.case, CORONET, {P50: 20})
         del found["arrivals"].samples["5,000 / 5,000"]["sockets"]
         found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
                                       skipped="there is no guest")
         self.store_and_publish(found)
         for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
+                     "unencrypted | 30 µs | 20 µs | 1.5× faster |",
                      "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
-                     "10,000/s | 80 µs | 90 µs | 20 µs | 4.0× faster |",
-                     "5,000/s each | 80 µs | not measured |", "49,000/s (libraft: 12,000/s)",
+                     "10,000/s | 80 / 80 | 90 / 20 | 20 / 300 | 4.0× faster |",
+                     "5,000/s each | 80 / 80 | not measured |", "49,000/s (libraft: 12,000/s)",
                      "share 2 cores of X. ", "## Limits"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
@@ -343,10 +348,10 @@ class Publishing(unittest.TestCase):
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
         found["arrivals"].samples["10,000 / 0"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
-        self.assertIn("| 20 µs | 1.6× **slower** |", self.text("README.md"))
+        self.assertIn("| 20 / 20 | 1.6× **slower** |", self.text("README.md"))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.FURTHER))
         self.assertRegex(ahead.others_ahead(found),
-                         r"^(- Aeron .* 1.6× faster .*\n){2}(- libraft .* 1.6× faster .*\n?){2}$")
+                         r"^(- Aeron.* 1.6× lower .*\n){2}(- libraft .* 1.6× faster .*\n?){2}$")
 
     def test_arrivals_fill_their_table_with_multiples_within_each_turn(self):
         found = made_up_result()

@@ -242,4 +242,4 @@ PAUSES = Section(
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"},
     controls=(NO_FAULT, "disk"), noise_ms=0)
 RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,
-                   25, {CORONET: "Coronet"}, columns=Columns.FIGURES)
+                   90, {CORONET: "Coronet"}, columns=Columns.FIGURES)

@@ -29,10 +29,11 @@ def beside_corosync(results: Results) -> str:
 
 def beside_aeron(results: Results) -> str:
     table = tables.markdown([
-        ["two spinning in-process nodes; 64 B at random times, unencrypted; one-way p50 / p99 [µs]",
-         "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK (AF_XDP)", "DPDK against Aeron, p50"],
+        ["two spinning in-process nodes; one way, p50 / p99 [µs]", "Aeron, sockets",
+         "Coronet, sockets", "Coronet, DPDK on AF_XDP", "DPDK against Aeron, p50"],
         *(summary.one_way(results, pair) for pair in charts.AT_RANDOM)])
-    return f"{table}\n\nA third sender costs Coronet more network hops."
+    return (f"{table}\n\nMessages: 64 B, unencrypted, at random times. A third sender costs "
+            "Coronet more network hops.")
 
 
 def beside_libraft(results: Results) -> str:

@@ -200,7 +200,8 @@ def beside_certificates(args):
 
 
 def filled_disks(args):
-    """The release lets its log take the snapshot's room. The manual's steps free the group."""
+    """The release lets its log take the snapshot's room, which other files give back in small
+    steps. The manual's steps free the group."""
     with Disks(args, kind=args.new.kind()) as group:
         group.program = args.old.compile(
             release.test_program(release.ROOT, "chain_service"),
@@ -209,7 +210,9 @@ def filled_disks(args):
         for node in group.nodes:
             group.cluster.nodes[node].kind = args.old.kind()
         group.start()
-        expect(not group.flood(5 * ROOM_MIB), "the release does not fill its disks")
+        group.run_short(times=4)
+        group.restore_room()
+        expect(not group.flood(ROOM_MIB), "the release's disks do not stay full")
         group.kill(*group.nodes)
         group.cluster.kill(*group.nodes)
         for node in group.nodes:
@@ -224,7 +227,7 @@ def main():
     common = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
     parts = {"0.4.0": [kept_out, *common] * args.full,
              "0.5.0": [*common, filled_disks] * args.full, "0.6.0": common * args.full,
-             "0.7.0": common}
+             "0.7.0": [*common, *[filled_disks] * args.full]}
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version, own in parts.items() for part in own])

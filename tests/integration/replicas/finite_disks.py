@@ -39,13 +39,13 @@ class Disks(Chain):
                 return sum(512 * os.stat(path).st_blocks for path in files
                            if path == snapshot or "/segment" in path)
 
-    def run_short(self):
+    def run_short(self, times=2):
         """Other files leave too little room for a snapshot, and writes go on until that stops them.
-        Then the files shrink, again by too little."""
+        Each further time the files shrink, again by too little."""
         expect(self.flood(STATE_MIB // 4), "the writes stand still")
         self.admin(1, "snapshot", "--timeout=60", "ledger")
         expect(self.flood(STATE_MIB // 2), "the writes stand still")
-        for _ in range(2):
+        for _ in range(times):
             for node in self.nodes:
                 path = self.fill(node)
                 excess = ((ROOM_MIB - STATE_MIB + 20) << 20) - self._kept_len(node)

@@ -4,6 +4,7 @@
 
 The flags are those of a configured native build, and the libraries' headers are the host's. DPDK's
 headers differ between architectures, so the files that need them are left to the suite arm64.
+A file that is compiled with -mavx2 is not part of a build for arm64.
 """
 
 import argparse
@@ -43,7 +44,8 @@ def main():
         return 77
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as f:
         entries = {e["file"]: e for e in json.load(f)
-                   if e["file"].endswith(".c") and not e["output"].startswith("tests/")}
+                   if e["file"].endswith(".c") and not e["output"].startswith("tests/")
+                   and "-mavx2" not in e["command"]}
     portable = [e for e in entries.values() if "rte_config.h" not in e["command"]]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         failed = list(filter(None, pool.map(findings, portable)))

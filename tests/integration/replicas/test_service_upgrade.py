@@ -90,8 +90,10 @@ def raise_version(g):
         expect_equal("the upgrade", command.stdout.read(), "ledger has version 2.\n")
     fails(g, "cannot be lowered", "upgrade", TIMEOUT, "ledger", "1")
     wait_shown(g, 1, version=2)
-    text = g.coronet(1, "groups").stdout
-    expect("; version 2;" in text and "version 2, program 1 to 2; " in text, text)
+    # The status may be that of an election, in which no replica has a line for its versions.
+    vsrun.wait_for(lambda: "; version 2;" in (text := g.coronet(1, "groups").stdout)
+                   and "version 2, program 1 to 2; " in text, PATIENCE,
+                   lambda: g.coronet(1, "groups").stdout)
     labels = f'{{group="ledger",node="1",pid="{g.running[1].process.pid}"}}'
     with served.Server(g.build, g.cluster.nodes[1].run_dir) as server:
         server.wait_metrics({'coronet_group_version{group="ledger"}': 2,

@@ -21,8 +21,6 @@ from clusterconf import Knet
 from hugepages import reserved
 
 PATIENCE_S = 120
-# So many faults at most are put down to pages that the kernel has moved meanwhile.
-MOVED_MAX = 16
 MEASUREMENTS_MAX, COMPACTION_S = 4, 30
 KEY = Knet(crypto="openssl")
 
@@ -74,14 +72,15 @@ def wait_for_compaction():
 
 
 def without_compaction(measure):
-    """The counts of measure(). Faults beside the kernel's compaction of memory say nothing about
-    the node, so new nodes are measured after it. A page that they do not prefault faults again."""
+    """The counts of measure(), and how many pages the kernel has moved meanwhile. Each such page
+    can cost a fault that says nothing about the node, so new nodes are measured after the
+    compaction. A page that they do not prefault faults again."""
     for _ in range(MEASUREMENTS_MAX):
         before = pages_moved()
         found = measure()
         moved = pages_moved() - before
-        if not 0 < sum(found.values()) <= min(moved, MOVED_MAX):
-            return found
+        if not 0 < sum(found.values()) <= moved:
+            return found, moved
         print(f"void: {sum(found.values())} faults while the kernel moved {moved} pages")
         wait_for_compaction()
     raise NotRun(f"the kernel keeps compacting memory, which may explain the faults of {found}")
@@ -107,9 +106,10 @@ def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="n
                                extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n") as cluster:
                 return counts(cluster, program, embedded)
 
-        found = without_compaction(measure)
+        found, moved = without_compaction(measure)
     expect_equal("loads", len(found), 10)
-    expect_equal("page faults", {load: count for load, count in found.items() if count}, {})
+    expect_equal(f"page faults, while the kernel moved {moved} pages",
+                 {load: count for load, count in found.items() if count}, {})
     return "none in five loads on both nodes"
 
 

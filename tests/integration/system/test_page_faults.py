@@ -22,6 +22,8 @@ from hugepages import reserved
 
 PATIENCE_S = 120
 MEASUREMENTS_MAX, COMPACTION_S = 4, 30
+# A compaction costs the nodes a few dozen faults, and a queue that is not prefaulted hundreds.
+EXCUSED_MAX = 100
 KEY = Knet(crypto="openssl")
 
 
@@ -58,6 +60,10 @@ def counts(cluster, program, embedded):
             for load, count in re.findall(r"(?m)^(.+): (\d+)$", text)}
 
 
+def not_zero(found):
+    return {load: count for load, count in found.items() if count}
+
+
 def pages_moved():
     """By the kernel, since the host has started. Each page that it moves is unmapped meanwhile."""
     found = re.search(r"pgmigrate_success (\d+)", Path("/proc/vmstat").read_text(encoding="ascii"))
@@ -74,14 +80,14 @@ def wait_for_compaction():
 def without_compaction(measure):
     """The counts of measure(), and how many pages the kernel has moved meanwhile. Each such page
     can cost a fault that says nothing about the node, so new nodes are measured after the
-    compaction. A page that they do not prefault faults again."""
+    compaction. A fault that a node always takes then shows again."""
     for _ in range(MEASUREMENTS_MAX):
         before = pages_moved()
         found = measure()
         moved = pages_moved() - before
-        if not 0 < sum(found.values()) <= moved:
+        if not 0 < sum(found.values()) <= min(moved, EXCUSED_MAX):
             return found, moved
-        print(f"void: {sum(found.values())} faults while the kernel moved {moved} pages")
+        print(f"void: the faults {not_zero(found)}, while the kernel moved {moved} pages")
         wait_for_compaction()
     raise NotRun(f"the kernel keeps compacting memory, which may explain the faults of {found}")
 
@@ -108,8 +114,7 @@ def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="n
 
         found, moved = without_compaction(measure)
     expect_equal("loads", len(found), 10)
-    expect_equal(f"page faults, while the kernel moved {moved} pages",
-                 {load: count for load, count in found.items() if count}, {})
+    expect_equal(f"page faults, while the kernel moved {moved} pages", not_zero(found), {})
     return "none in five loads on both nodes"
 
 

@@ -325,7 +325,7 @@ STAGES = ((
           run_tidy),
 ), (
     Suite("asan", "ci", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
-          run_asan, packages_full=(*CLUSTER, "vm")),
+          run_asan, packages_full=(*CLUSTER, "vm", "python", "balancer", "disk", "nbd", "bench")),
     Suite("tsan", "ci", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
           packages_full=CLUSTER),
     Suite("dpdk", "ci", "real daemons on DPDK's virtual devices", CLUSTER, deferred("dpdk")),

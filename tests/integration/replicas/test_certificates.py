@@ -270,8 +270,6 @@ def long_files(g):
 
 def import_library(g):
     """By their sonames, the Python package then gets the build's libraries."""
-    if vsrun.sanitized(g.build):
-        raise vsrun.NotRun("this interpreter cannot load a library with a sanitizer")
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{g.build}/ipc-shm/lib/{library}")
 
@@ -382,6 +380,8 @@ def main():
     if args.full:
         parts += [hosts, hostile_names, bad_files, saved_files, long_files, removed_followers,
                   many_sessions]
+    if vsrun.sanitized(args.build):  # this interpreter cannot load the build's libraries
+        parts = [part for part in parts if part not in (python, removed_followers, many_sessions)]
     with Certified(args) as g:
         run_parts([(part.__name__, lambda part=part: part(g)) for part in parts], args.only)
 

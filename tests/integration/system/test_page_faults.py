@@ -247,6 +247,8 @@ def main():
     parts |= {"budget": budget, "killed clients": killed_clients, "reservations": reservations,
               "limit at the start": partial(limited, mib=64, whose="the node"),
               "limit for clients": partial(limited, mib=640, whose="further clients")}
+    if vsrun.sanitized(args.build):  # its own memory takes page faults
+        parts = {name: parts[name] for name in ("budget", "killed clients")}
     vsrun.parts(args, parts.items())
 
 

@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Rings with Debian's corosync over knet, and its tools' view of the links.
+"""Debian's corosync over knet: its tools' view of the links, and partitions under load.
 
-The rings go through mixed_ring.py (one order, large messages, each node killed; nothing
-unexpected in corosync's log) and mixed_merge.py (partitions under load). --full runs the
-matrix: both mixes, in the clear and with nss and openssl, one link and two. --only selects from the
-matrix, in the short forms.
+--full adds the partitions, in every ring of knet_matrix.py. --only selects from those, in the short
+form. test_knet_kills.py kills the nodes of the same rings.
 """
 
 import itertools
@@ -17,12 +15,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
 import mixed_merge as merge  # noqa: E402
-import mixed_ring as ring  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
+from knet_matrix import RINGS  # noqa: E402
 
-FORMS = (*(netns.Knet(links, crypto) for links in (1, 2) for crypto in (None, "nss", "openssl")),
-         netns.Knet(2, "openssl", "active"), netns.Knet(2, "nss", "rr"))
 PINGS = [{"linknumber": k, "knet_ping_interval": 200, "knet_ping_timeout": 1000} for k in (0, 1)]
 # Statistics that do not depend on traffic or time.
 STEADY = re.compile(r"\.(enabled|connected|mtu) |node3\.link\d\.(up_count|down_count|latency)")
@@ -111,15 +107,10 @@ def tools(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
-    matrix = itertools.product(FORMS, ring.MIXES.values())
     named = [("tools", tools)]
     if args.full or args.only:
-        for turn, (form, letters) in enumerate(matrix):
-            named += [(f"kills, {letters}, {form}", ring.part(form, letters, 1 + turn % 3)),
-                      (f"merges, {letters}, {form}", merge.part(letters, form))]
-    else:
-        form = netns.Knet(2, "nss")
-        named.append((f"kills, rrc, {form}", ring.part(form, "rrc", 1)))
+        named += [(f"merges, {letters}, {form}", merge.part(letters, form))
+                  for form, letters in RINGS]
     vsrun.parts(args, named)
     return 0
 

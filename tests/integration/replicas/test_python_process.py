@@ -9,6 +9,7 @@ import zipfile
 
 import harness
 import lone_service
+import vsrun
 from checks import expect, expect_equal
 from python_programs import PYTHON, run
 
@@ -43,7 +44,11 @@ def cancelled_connect(g):
 
 
 def forks(g):
+    """AddressSanitizer's allocator does not survive a fork() beside threads: the child waits for
+    ever for a lock that one of them held. So only a plain build runs the program `forks`."""
     run(g, "inherited")
+    if vsrun.sanitized(g.build):
+        return
     for _ in range(10 if g.full else 1):
         run(g, "forks", 100 if g.full else 40)
 

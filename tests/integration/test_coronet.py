@@ -21,15 +21,20 @@ SAMPLE = re.compile(r"# TYPE (coronet_\w+) (counter|gauge)\n(coronet_\w+) (\d+)\
 
 
 def readme(run):
-    """What the manual shows of status and top has the lines that they have."""
+    """What the manual shows of status and top has the lines that they have. Some lines come from
+    the counters, so a new ring's first status may lack them."""
+    def check(command, shown, key):
+        def differences():
+            return there ^ (set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES)
+
+        there = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M))
+        vsrun.wait_for(lambda: not differences(), 60,
+                       lambda: f"status.md: {command[0]} is not its output: {differences()}")
+
     with open(os.path.join(ROOT, "docs/reference/status.md"), encoding="utf-8") as f:
         status, top = f.read().split("    $ coronet status")[1].split("    $ coronet top\n")
-    for command, shown, key in ((["status"], status, r"([a-z][^:\n]*): "),
-                                (["top", "--count", "1"], top, r"([a-z]+(?: [a-z]+)*)(?::|  )")):
-        there = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M))
-        real = set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES
-        if there != real:
-            raise vsrun.Failed(f"status.md: {command[0]} is not its output: {there ^ real}")
+    check(["status"], status, r"([a-z][^:\n]*): ")
+    check(["top", "--count", "1"], top, r"([a-z]+(?: [a-z]+)*)(?::|  )")
 
 
 def prometheus(run):

@@ -109,10 +109,12 @@ def flood(r):
 def slow_link(r, writer):
     before = r.sequence(), r.total("core.direct_tx_dropped")
     r.g.run("tc qdisc add dev e0 root tbf rate 16mbit burst 20kb limit 4mb".split())
-    r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
-    r.expect(r.total("core.direct_tx_dropped") == before[1], "a sender has dropped datagrams")
-    flood(r)
-    r.g.run("tc qdisc del dev e0 root".split())
+    try:
+        r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
+        r.expect(r.total("core.direct_tx_dropped") == before[1], "a sender has dropped datagrams")
+        flood(r)
+    finally:  # Later parts use the same link, and would fail behind this limit.
+        r.g.run("tc qdisc del dev e0 root".split())
     r.expect(r.sequence() == before[0], "the slow link has cost the ring")
 
 

@@ -24,12 +24,15 @@ def readme(run):
     """What the manual shows of status and top has the lines that they have. Some lines come from
     the counters, so a new ring's first status may lack them."""
     def check(command, shown, key):
-        def differences():
-            return there ^ (set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES)
+        def is_whole():
+            real = set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES
+            if real - there:
+                raise vsrun.Failed(f"status.md: {command[0]} also prints {real - there}")
+            missing[:] = there - real
+            return not missing
 
-        there = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M))
-        vsrun.wait_for(lambda: not differences(), 60,
-                       lambda: f"status.md: {command[0]} is not its output: {differences()}")
+        there, missing = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M)), []
+        vsrun.wait_for(is_whole, 60, lambda: f"status.md: {command[0]} does not print {missing}")
 
     with open(os.path.join(ROOT, "docs/reference/status.md"), encoding="utf-8") as f:
         status, top = f.read().split("    $ coronet status")[1].split("    $ coronet top\n")

@@ -128,9 +128,11 @@ def delayed_multicast(r, writer):
                      "filter add dev {} parent 1: protocol ip u32 match ip dst 224.0.0.0/4 "
                      "flowid 1:3"):
             r.g.run(["tc", *rule.format(f"e{i - 1}").split()])
-    r.expect(write(writer, 8)[1] == 0, "writes have failed while multicast was delayed")
-    for i in NODES:
-        r.g.run(["tc", "qdisc", "del", "dev", f"e{i - 1}", "root"])
+    try:
+        r.expect(write(writer, 8)[1] == 0, "writes have failed while multicast was delayed")
+    finally:
+        for i in NODES:
+            r.g.run(["tc", "qdisc", "del", "dev", f"e{i - 1}", "root"])
     r.expect(r.total("rdma.rx_drop_replay", nodes) == before, "frames were taken for replays")
 
 

@@ -34,7 +34,7 @@ def shallow_buffers(args):
             # A busy host spoils some round trips. Without congestion control 10 % and more is lost.
             dropped = (queues.counts() - before).dropped_percent
             expect(dropped < 3, f"{dropped:.1f} % of the packets were dropped")
-            # A hot ring allows a flood a shorter queue, and that limit has a name of its own.
+            # Beside short messages a hot ring allows a flood a shorter queue, under another name.
             limits = ("sharing" if args.hot else "delay", "loss")
             vsrun.wait_for(lambda: congestion_limit(run, 1) in limits, 30,
                            lambda: hot_ring.status(run, 1))

@@ -48,9 +48,10 @@ def forks(g):
     ever for a lock that one of them held. So only a plain build runs the program `forks`."""
     run(g, "inherited")
     if vsrun.sanitized(g.build):
-        return
+        return "without fork() beside threads, which needs a plain build"
     for _ in range(10 if g.full else 1):
         run(g, "forks", 100 if g.full else 40)
+    return None
 
 
 def gevent(g):

@@ -297,7 +297,7 @@ static void checked(struct cn_durable *d, const struct cn_store_request *r)
 {
 	/* A failure has the directory loaded again. */
 	if (r->result == CN_STORE_OK) {
-		d->room.capacity = r->capacity;
+		cn_durable_room_note_capacity(d, r->capacity);
 	}
 	d->log.check_at = CN_NEVER;
 }

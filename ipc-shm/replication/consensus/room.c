@@ -90,6 +90,22 @@ void cn_durable_room_note_full(struct cn_durable *d)
 	d->room.least = d->room.copied + d->host.limits.log_min / 4;
 }
 
+/*
+ * A failed snapshot shows a shortage only until the room is back, or it would stop a later donor's
+ * log. The free space does not show a quota: that failure counts while the snapshot is retried.
+ */
+void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
+{
+	const bool was_short = !cn_durable_room_fits_snapshot(d);
+
+	d->room.capacity = capacity;
+	if (d->room.least != 0 && cn_durable_room_fits_snapshot(d) &&
+		(was_short || !cn_durable_snapshot_is_due(d))) {
+		d->room.least = d->snapshot.n_failures = 0;
+		d->snapshot.is_stuck = false;
+	}
+}
+
 void cn_durable_room_note_snapshot(struct cn_durable *d)
 {
 	d->room.least = 0;

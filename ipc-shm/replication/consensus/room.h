@@ -29,6 +29,9 @@ void cn_durable_room_begin(struct cn_durable *d);
 /** The own snapshot has met a full disk or quota. @role owner */
 void cn_durable_room_note_full(struct cn_durable *d);
 
+/** The store has reported its capacity [bytes]. @role owner */
+void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity);
+
 /** The directory has a new snapshot. @role owner */
 void cn_durable_room_note_snapshot(struct cn_durable *d);
 

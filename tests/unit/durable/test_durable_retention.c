@@ -247,6 +247,77 @@ static void no_room_is_held_for_a_state_that_has_grown(void **state)
 	assert_true(a->d->snapshot.is_stuck);
 }
 
+static void request_snapshot(void)
+{
+	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
+
+	cn_bed_inject(buf, cn_durable_request_encode(
+				   &(struct cn_durable_request){CN_DURABLE_SNAPSHOT, 0, 1}, buf));
+}
+
+static void limit_a_and_b(void (*set_limit)(struct cn_simfs *, uint64_t), uint64_t free_len)
+{
+	for (struct cn_bed_replica *r = a; r <= b; r++) {
+		set_limit(r->fs, free_len != 0 ? cn_simfs_used(r->fs) + free_len : 0);
+	}
+}
+
+/** A requested snapshot fails by this kind of limit, until the request has expired. */
+static void fail_snapshot(void (*set_limit)(struct cn_simfs *, uint64_t))
+{
+	begin_with_little_room(100 * STATE_LEN);
+	write_some(a, 1, 8);
+	limit_a_and_b(set_limit, 5 * STATE_LEN);
+	request_snapshot();
+	cn_bed_run(CN_SEC(1));
+	assert_true(a->d->snapshot.is_stuck && b->d->snapshot.is_stuck);
+	cn_bed_run(CN_SEC(20));
+}
+
+/** The log grows beyond the length of a snapshot, while the donor can take none. */
+static void assert_writes_go_on_beside_refill(void)
+{
+	write_slowly(70, 70000);
+	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
+}
+
+static void refill_after_shortage(void (*set_limit)(struct cn_simfs *, uint64_t))
+{
+	fail_snapshot(set_limit);
+	limit_a_and_b(set_limit, 0);
+	cn_bed_run(CN_SEC(2));
+	start(c);
+	assert_writes_go_on_beside_refill();
+	assert_false(
+		a->d->snapshot.is_stuck); /* or a wait for the next one counts as a full disk */
+}
+
+static void a_shortage_that_is_over_stops_no_donor(void **state)
+{
+	(void)state;
+	refill_after_shortage(cn_simfs_set_capacity);
+}
+
+static void a_quota_that_was_raised_stops_no_donor(void **state)
+{
+	(void)state;
+	refill_after_shortage(cn_simfs_set_quota);
+}
+
+/** The donor's own snapshot is due, but has to wait for the end of the transfer. */
+static void a_shortage_ends_during_a_refill(void **state)
+{
+	(void)state;
+	fail_snapshot(cn_simfs_set_capacity);
+	c->config.catch_up_rate /= 2;
+	start(c);
+	write_slowly(5, 70000);
+	request_snapshot();
+	limit_a_and_b(cn_simfs_set_capacity, 0);
+	cn_bed_run(CN_SEC(1));
+	assert_writes_go_on_beside_refill();
+}
+
 #define LARGE_LEN ((uint64_t)3 * STATE_LEN)
 /** Three snapshots, and what stands for 200 MiB. */
 #define MANUALS_ROOM (3 * LARGE_LEN + 12 * (uint64_t)bed.segment_len)
@@ -394,7 +465,6 @@ static void a_small_disk_gives_a_backup(void **state)
 
 static void spare_segments_give_way_to_a_snapshot(void **state)
 {
-	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
 	uint32_t n_snapshots;
 
 	(void)state;
@@ -404,8 +474,7 @@ static void spare_segments_give_way_to_a_snapshot(void **state)
 	}
 	write_some(a, 1, 8);
 	cn_simfs_set_capacity(a->fs, cn_simfs_used(a->fs) + 3 * STATE_LEN / 4);
-	cn_bed_inject(buf, cn_durable_request_encode(
-				   &(struct cn_durable_request){CN_DURABLE_SNAPSHOT, 0, 1}, buf));
+	request_snapshot();
 	cn_bed_run(CN_SEC(2));
 	assert_int_equal(bed.upgrade_replies[0].outcome, CN_UPGRADE_DONE);
 	assert_int_equal(a->n_snapshots, n_snapshots + 2);
@@ -446,6 +515,9 @@ int main(int argc, char **argv)
 		TEST(a_log_that_waits_for_a_snapshot_is_not_full),
 		TEST(no_room_is_held_for_a_snapshot_that_cannot_fit),
 		TEST(no_room_is_held_for_a_state_that_has_grown),
+		TEST(a_shortage_that_is_over_stops_no_donor),
+		DIRECT(a_quota_that_was_raised_stops_no_donor),
+		DIRECT(a_shortage_ends_during_a_refill),
 		DIRECT(a_shortage_passes_on_a_disk_of_the_manuals_size),
 		DIRECT(a_shortage_of_quota_passes),
 		DIRECT(a_shortage_passes_on_a_small_disk_despite_a_restart),

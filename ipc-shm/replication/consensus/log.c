@@ -191,8 +191,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	cn_durable_lower_safe(d, vouched);
 	cn_durable_raise_safe(d, f->snapshot.point.index);
 	log->appended_len = d->snapshot.base_len + f->log_len;
-	d->room.capacity = d->room.former_capacity = r->capacity;
-	cn_durable_room_note_wait(d, false);
+	cn_durable_room_load(d, r->capacity, f->snapshot_capacity);
 	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&

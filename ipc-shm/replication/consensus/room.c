@@ -76,6 +76,20 @@ static bool shortage_stops_log(const struct cn_durable *d)
 	return (!cn_durable_room_fits_snapshot(d) || d->room.least != 0) && !fits_after_shortage(d);
 }
 
+/*
+ * A start during a shortage cannot see the disk's usual capacity, and would stop the log too early.
+ * If the snapshot does not have that either, only the size in the manual limits the log.
+ */
+void cn_durable_room_load(struct cn_durable *d, uint64_t capacity, uint64_t stored)
+{
+	d->room.capacity = capacity;
+	d->room.former_capacity = CN_MAX(capacity, stored);
+	if (stored == 0 && free_len(d) <= next_snapshot_len(d)) {
+		d->room.former_capacity = UINT64_MAX;
+	}
+	cn_durable_room_note_wait(d, false);
+}
+
 void cn_durable_room_begin(struct cn_durable *d)
 {
 	struct cn_durable_room *r = &d->room;
@@ -88,6 +102,8 @@ void cn_durable_room_note_full(struct cn_durable *d)
 {
 	/* The free space is known only to about a segment. */
 	d->room.least = d->room.copied + d->host.limits.log_min / 4;
+	d->room.retry_len =
+		left_of(d->room.capacity, d->log.disk_len) + d->host.limits.log_min / 64;
 }
 
 /*
@@ -106,10 +122,18 @@ void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
 	}
 }
 
-void cn_durable_room_note_snapshot(struct cn_durable *d)
+/*
+ * An attempt that fails fills the file system for all its users. Writes may have shrunk the state,
+ * so a segment of them earns another attempt, and so does the last one before the log stops.
+ */
+bool cn_durable_room_bars_retry(const struct cn_durable *d)
 {
-	d->room.least = 0;
-	d->room.former_capacity = d->room.capacity;
+	const uint64_t applied_since = d->apply.applied_len - d->snapshot.info_len;
+
+	return d->room.least != 0 && !cn_durable_room_fits_snapshot(d) &&
+	       d->room.capacity < d->log.disk_len + d->room.retry_len &&
+	       applied_since < (shortage_stops_log(d) ? 1 : d->host.limits.log_min / 4) &&
+	       !cn_durable_snapshot_is_requested(d);
 }
 
 /*

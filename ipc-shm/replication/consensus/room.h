@@ -15,13 +15,17 @@ struct cn_durable_room {
 	cn_ns stalls_at; /**< while an append waits: when that becomes a stall; else 0 */
 	bool is_stalled;
 	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
+	uint64_t retry_len;       /**< with `least`: a little more free space than that one had */
 	uint64_t capacity;        /**< as the store has last reported it */
-	uint64_t former_capacity; /**< at the last snapshot, or when the directory was loaded */
+	uint64_t former_capacity; /**< at the last snapshot, or at the start if that is more */
 	uint64_t need;            /**< its expected length */
 	uint64_t copied;          /**< of that */
 	uint64_t budget;          /**< for the log, until it is whole */
 	uint64_t appended;        /**< of that */
 };
+
+/** The directory is loaded; `stored` is the capacity in its snapshot, or 0. @role owner */
+void cn_durable_room_load(struct cn_durable *d, uint64_t capacity, uint64_t stored);
 
 /** A snapshot begins, for the disk or a peer, or from a peer. @role owner */
 void cn_durable_room_begin(struct cn_durable *d);
@@ -32,8 +36,8 @@ void cn_durable_room_note_full(struct cn_durable *d);
 /** The store has reported its capacity [bytes]. @role owner */
 void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity);
 
-/** The directory has a new snapshot. @role owner */
-void cn_durable_room_note_snapshot(struct cn_durable *d);
+/** @return whether the own snapshot would only fail as the last attempt has. @role owner */
+bool cn_durable_room_bars_retry(const struct cn_durable *d);
 
 /** Notes whether the next append is waiting for a snapshot. @role owner */
 void cn_durable_room_note_wait(struct cn_durable *d, bool waits);

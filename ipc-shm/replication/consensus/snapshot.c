@@ -134,6 +134,7 @@ void cn_durable_file_begin(struct cn_durable *d, const struct cn_snapshot_info *
 	s->planned = false;
 	s->info = s->io.request.snapshot = *info;
 	cn_durable_room_begin(d);
+	s->io.request.capacity = d->room.capacity;
 	s->io.request.keep = d->config.own_state ? 0 : d->room.need;
 	cn_durable_submit(d, &s->io, CN_STORE_SNAPSHOT_BEGIN, step_done);
 }
@@ -179,7 +180,8 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	}
 	d->apply.rejected = false;
 	s->n_failures = 0;
-	cn_durable_room_note_snapshot(d);
+	d->room.least = 0;
+	d->room.former_capacity = CN_MAX(d->room.capacity, s->io.request.capacity);
 	d->fitness.has_peers_snapshot = s->received;
 	if (s->received) {
 		d->counters.snapshots_fetched++;
@@ -299,7 +301,7 @@ void cn_durable_snapshot_tick(struct cn_durable *d)
 
 	if (cn_durable_file_idle(d) && d->apply.phase == CN_STATE_WHOLE &&
 		d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_snapshot_is_due(d) &&
-		cn_durable_reached(d, s->retry_at)) {
+		!cn_durable_room_bars_retry(d) && cn_durable_reached(d, s->retry_at)) {
 		take(d);
 	}
 	if (s->reader == CN_READER_DISK) {

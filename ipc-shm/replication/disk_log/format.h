@@ -62,7 +62,10 @@ struct cn_file_header {
 			uint64_t len;                 /**< of the file [bytes] */
 			uint64_t old_key;             /**< of what the file held before; 0: zeros */
 		} segment;
-		struct cn_snapshot_info snapshot;
+		struct {
+			struct cn_snapshot_info snapshot;
+			uint64_t capacity; /**< of the directory when it began; 0: not known */
+		};
 		uint8_t room[312];
 	};
 };

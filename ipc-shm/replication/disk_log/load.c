@@ -505,7 +505,7 @@ static enum cn_io load_files(struct load *load)
 	enum cn_io io = classify(load, store->damaged ? CN_IO_DAMAGE : CN_IO_OK);
 
 	if (store->state.state.snapshot != 0) {
-		io = classify(load, cn_snapshot_load(store));
+		io = classify(load, cn_snapshot_load(store, &found->snapshot_capacity));
 		found->salvaged = io == CN_IO_OK && salvage_snapshot(store);
 	}
 	found->has_snapshot = store->snapshot_file.file >= 0;

@@ -86,6 +86,7 @@ struct cn_store_found {
 	bool salvaged; /**< by the option `salvage_len`; `snapshot` has yet to be stored */
 	struct cn_snapshot_info snapshot; /**< zero without one */
 	uint64_t snapshot_len;            /**< of its file [bytes] */
+	uint64_t snapshot_capacity;       /**< as it was stored with that; or 0 */
 	uint64_t first;                   /**< lowest index in the log; last.index + 1 if none */
 	struct cn_log_point last;         /**< the last entry, or else the snapshot's point */
 	uint64_t log_len;                 /**< of the entries after the snapshot [bytes] */
@@ -121,7 +122,7 @@ enum cn_store_op {
 	CN_STORE_READ,
 	/**
 	 * Starts a snapshot of `snapshot`, own or received, and gives up an unfinished one. Deletes
-	 * the spare segments if fewer than `keep` bytes are free.
+	 * the spare segments if fewer than `keep` bytes are free. Stores `capacity` with it.
 	 */
 	CN_STORE_SNAPSHOT_BEGIN,
 	/** Adds the chunk data[len], of 1 to CN_STORE_CHUNK_MAX bytes. */
@@ -200,7 +201,7 @@ struct cn_store_request {
 	int error; /**< always set: the errno behind `text`, or 0 */
 	struct cn_log_point last;
 	uint64_t padding; /**< what the batch takes on disk beyond `len` [bytes] */
-	/** LOAD, CHECK: what the directory could take, its own files included [bytes]. */
+	/** Set by LOAD, CHECK: what the directory could take, its own files included [bytes]. */
 	uint64_t capacity;
 	uint64_t first;               /**< always set: the lowest index that the log has now */
 	uint64_t disk_len;            /**< always set: of segments and snapshot [bytes] */

@@ -47,7 +47,7 @@ static enum cn_io read_chunk(
 	return CN_IO_OK;
 }
 
-enum cn_io cn_snapshot_load(struct cn_store *store)
+enum cn_io cn_snapshot_load(struct cn_store *store, uint64_t *ret_capacity)
 {
 	struct cn_open_file *file = &store->snapshot_file;
 	struct cn_file_header header;
@@ -70,6 +70,7 @@ enum cn_io cn_snapshot_load(struct cn_store *store)
 		return io;
 	}
 	store->snapshot = header.snapshot;
+	*ret_capacity = header.capacity;
 	store->snapshot_len = file_len;
 	store->snapshot_stamp = cn_store_stamp(store, file->file);
 	return CN_IO_OK;
@@ -101,14 +102,15 @@ static enum cn_io give_up(struct cn_store *store, int rc)
 	return cn_store_create_failed(store, store->next_snapshot_file.name, rc);
 }
 
-enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_snapshot_info *info)
+enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_store_request *request)
 {
 	struct cn_open_file *file = &store->next_snapshot_file;
 	struct cn_file_header header = cn_store_new_header(store, store->next_number++);
 	int rc;
 
 	cn_snapshot_abort(store);
-	header.snapshot = *info;
+	header.snapshot = request->snapshot;
+	header.capacity = request->capacity;
 	cn_format_seal_header(&header, CN_FILE_SNAPSHOT);
 	if (cn_format_check_header(&header, CN_FILE_SNAPSHOT) != CN_HEADER_VALID) {
 		return cn_store_say(store, CN_IO_REFUSED, NULL, "a snapshot's description is bad");
@@ -116,7 +118,7 @@ enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_snapshot_in
 	rc = cn_store_open_file(
 		store, CN_FILE_SNAPSHOT, header.number, CN_FS_WRITE | CN_FS_CREATE, file);
 	rc = rc < 0 ? rc : store->fs->write(store->fs, file->file, &header, sizeof header, 0);
-	store->next_snapshot = *info;
+	store->next_snapshot = request->snapshot;
 	store->next_snapshot_len = sizeof header;
 	return rc < 0 ? give_up(store, rc) : CN_IO_OK;
 }

@@ -8,12 +8,13 @@
 /**
  * Opens the snapshot that the state names, and checks all of it.
  *
+ * @param ret_capacity as in its header [bytes]
  * @return how it ended
  * @role owner
  */
-enum cn_io cn_snapshot_load(struct cn_store *store);
+enum cn_io cn_snapshot_load(struct cn_store *store, uint64_t *ret_capacity);
 /** CN_STORE_SNAPSHOT_BEGIN. @return how it ended @role owner */
-enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_snapshot_info *info);
+enum cn_io cn_snapshot_begin(struct cn_store *store, const struct cn_store_request *request);
 /** CN_STORE_SNAPSHOT_WRITE. @return how it ended @role owner */
 enum cn_io cn_snapshot_write(struct cn_store *store, const void *data, size_t len);
 /** CN_STORE_SNAPSHOT_COMMIT. @return how it ended @role owner */

@@ -188,7 +188,7 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 		if (store->fs->free_space(store->fs) < request->keep) {
 			cn_reuse_drop(store);
 		}
-		return cn_snapshot_begin(store, &request->snapshot);
+		return cn_snapshot_begin(store, request);
 	case CN_STORE_SNAPSHOT_WRITE:
 		return cn_snapshot_write(store, request->data, request->len);
 	case CN_STORE_SNAPSHOT_COMMIT:

@@ -19,7 +19,8 @@ STILL_S = 300
 
 class Disks(Chain):
     def __init__(self, args, **settings):
-        super().__init__(args, rate=0, disks=True, options={"ballast": STATE_MIB}, **settings)
+        settings.setdefault("options", {"ballast": STATE_MIB})
+        super().__init__(args, rate=0, disks=True, **settings)
         self.fillers = self.leave_free(ROOM_MIB)
 
     def leave_free(self, mib):
@@ -57,15 +58,15 @@ class Disks(Chain):
         for path, length in self.fillers.items():
             os.truncate(path, length)
 
-    def is_full(self):
+    def is_full(self, n_full_max=1):
         return sum(console.status()["reason"] == str(ledger.DISK_FULL)
-                   for console in self.running.values()) > 1
+                   for console in self.running.values()) > n_full_max
 
     def last_index(self):
         return max(int(console.status()["index"]) for console in self.running.values())
 
-    def flood(self, mib):
-        """Returns whether a client gets so much written, before a majority's disks stay full or
+    def flood(self, mib, n_full_max=1):
+        """Returns whether a client gets so much written, before more disks than that stay full or
         the writes stand still. A slow host or build may take any time."""
         argv = self._client_argv(count=(mib << 20) // REQUEST_LEN, size=REQUEST_LEN,
                                  trace="/dev/null")
@@ -77,7 +78,7 @@ class Disks(Chain):
                 except subprocess.TimeoutExpired:
                     if (now := self.last_index()) != index:
                         index, advanced = now, time.monotonic()
-                    n_full = n_full + 1 if self.is_full() else 0
+                    n_full = n_full + 1 if self.is_full(n_full_max) else 0
                     if n_full < 10:
                         continue
                     break

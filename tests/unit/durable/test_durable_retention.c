@@ -251,8 +251,9 @@ static void request_snapshot(void)
 {
 	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
 
-	cn_bed_inject(buf, cn_durable_request_encode(
-				   &(struct cn_durable_request){CN_DURABLE_SNAPSHOT, 0, 1}, buf));
+	cn_bed_inject(
+		buf, cn_durable_request_encode(
+			     &(struct cn_durable_request){CN_DURABLE_SNAPSHOT, 0, bed.now}, buf));
 }
 
 static void limit_a_and_b(void (*set_limit)(struct cn_simfs *, uint64_t), uint64_t free_len)
@@ -274,20 +275,15 @@ static void fail_snapshot(void (*set_limit)(struct cn_simfs *, uint64_t))
 	cn_bed_run(CN_SEC(20));
 }
 
-/** The log grows beyond the length of a snapshot, while the donor can take none. */
-static void assert_writes_go_on_beside_refill(void)
-{
-	write_slowly(70, 70000);
-	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
-}
-
 static void refill_after_shortage(void (*set_limit)(struct cn_simfs *, uint64_t))
 {
 	fail_snapshot(set_limit);
 	limit_a_and_b(set_limit, 0);
 	cn_bed_run(CN_SEC(2));
 	start(c);
-	assert_writes_go_on_beside_refill();
+	write_slowly(
+		70, 70000); /* more log than a snapshot's length, while the donor can take none */
+	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
 	assert_false(
 		a->d->snapshot.is_stuck); /* or a wait for the next one counts as a full disk */
 }
@@ -314,8 +310,11 @@ static void a_shortage_ends_during_a_refill(void **state)
 	write_slowly(5, 70000);
 	request_snapshot();
 	limit_a_and_b(cn_simfs_set_capacity, 0);
-	cn_bed_run(CN_SEC(1));
-	assert_writes_go_on_beside_refill();
+	for (uint32_t i = 0; i < 70; i++) {
+		request_snapshot();
+		write_slowly(1, 70000);
+	}
+	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
 }
 
 #define LARGE_LEN ((uint64_t)3 * STATE_LEN)
@@ -367,6 +366,13 @@ static void run_short(void (*set_limit)(struct cn_simfs *, uint64_t))
 	assert_reason(a, DISK_FULL);
 }
 
+static void restart_a(void)
+{
+	cn_bed_stop(a);
+	start(a);
+	cn_bed_run(CN_SEC(2));
+}
+
 static void assert_goes_on(void)
 {
 	cn_bed_run(CN_SEC(20));
@@ -402,11 +408,147 @@ static void a_shortage_passes_on_a_small_disk_despite_a_restart(void **state)
 	(void)state;
 	begin_alone(5 * LARGE_LEN / 2);
 	run_short(cn_simfs_set_capacity);
-	cn_bed_stop(a);
-	start(a);
-	cn_bed_run(CN_SEC(2));
+	restart_a();
 	assert_false(takes_writes(LARGE_LEN));
 	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
+	assert_goes_on();
+}
+
+/** A has two segments of log behind its snapshot, and free space for most of another. */
+static void begin_shortage_with_log(void)
+{
+	while (cn_durable_applied_log_len(a->d) < 2 * (uint64_t)bed.segment_len) {
+		assert_true(takes_writes(1));
+	}
+	cn_simfs_set_capacity(a->fs, a->d->log.disk_len + 7 * LARGE_LEN / 8);
+	cn_bed_run(CN_SEC(2));
+	assert_true(takes_writes(1));
+}
+
+static void assert_serves_after_restart(void)
+{
+	const uint64_t n_snapshots = a->n_snapshots;
+
+	restart_a();
+	assert_true(takes_writes(LARGE_LEN / 4));
+	assert_in_range(a->n_snapshots, 0, n_snapshots);
+}
+
+static void a_restart_in_a_shortage_stops_no_writes(void **state)
+{
+	(void)state;
+	begin_alone(MANUALS_ROOM);
+	begin_shortage_with_log();
+	assert_serves_after_restart();
+	assert_false(takes_writes(LARGE_LEN));
+	cn_simfs_set_capacity(a->fs, MANUALS_ROOM);
+	assert_goes_on();
+}
+
+/** Writes a snapshot as earlier releases do, whose header has no capacity. */
+static void take_snapshot_without_capacity(void)
+{
+	const uint64_t n_taken = cn_bed_status(a).counters.snapshots_taken;
+
+	assert_true(takes_writes(1));
+	a->d->log.check_at = bed.now + CN_SEC(1);
+	a->d->room.capacity = 0;
+	request_snapshot();
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, n_taken + 1);
+}
+
+static void an_upgrade_in_a_shortage_stops_no_writes(void **state)
+{
+	(void)state;
+	begin_alone(MANUALS_ROOM);
+	take_snapshot_without_capacity();
+	restart_a();
+	begin_shortage_with_log();
+	assert_serves_after_restart();
+}
+
+static void a_shortage_passes_on_a_small_disk_after_an_upgrade(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	take_snapshot_without_capacity();
+	restart_a();
+	run_short(cn_simfs_set_capacity);
+	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
+	assert_goes_on();
+}
+
+static void a_start_notices_an_enlarged_disk(void **state)
+{
+	(void)state;
+	begin_alone(9 * LARGE_LEN / 4);
+	cn_simfs_set_capacity(a->fs, MANUALS_ROOM);
+	restart_a();
+	begin_shortage_with_log();
+	assert_true(takes_writes(LARGE_LEN / 4));
+}
+
+static void a_snapshot_is_retried_only_with_more_room(void **state)
+{
+	uint64_t n_snapshots;
+	uint64_t enough;
+
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	run_short(cn_simfs_set_capacity);
+	n_snapshots = a->n_snapshots;
+	cn_bed_run(CN_SEC(60));
+	assert_int_equal(a->n_snapshots, n_snapshots);
+	enough = cn_simfs_used(a->fs) + a->d->log.snapshot_len + CN_FS_BLOCK;
+	cn_simfs_set_capacity(a->fs, enough - bed.segment_len / 2);
+	cn_bed_run(CN_SEC(60));
+	assert_int_equal(a->n_snapshots, n_snapshots + 1);
+	cn_simfs_set_capacity(a->fs, enough);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(a, NONE);
+}
+
+static void a_few_writes_earn_a_snapshot_no_retry(void **state)
+{
+	uint64_t n_snapshots;
+
+	(void)state;
+	begin_alone(0);
+	cn_bed_run(CN_SEC(2));
+	a->n_copies *= 2;
+	cn_simfs_set_capacity(a->fs, a->d->log.disk_len + 3 * LARGE_LEN / 2);
+	while (!a->d->snapshot.is_stuck) {
+		assert_true(takes_writes(1));
+	}
+	n_snapshots = a->n_snapshots;
+	for (uint32_t i = 0; i < 4; i++) {
+		assert_true(takes_writes(1));
+		cn_bed_run(CN_SEC(10));
+	}
+	assert_int_equal(a->n_snapshots, n_snapshots);
+}
+
+/** The program's state can shrink without a write, and the operator may know that it has. */
+static void a_requested_snapshot_is_tried_without_more_room(void **state)
+{
+	(void)state;
+	fail_snapshot(cn_simfs_set_capacity);
+	a->n_copies /= 4;
+	request_snapshot();
+	cn_bed_run(CN_SEC(2));
+	assert_in_range(a->d->log.snapshot_len, 1, 3 * STATE_LEN);
+}
+
+static void a_state_that_shrinks_after_an_attempt_ends_a_shortage(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	begin_shortage_with_log();
+	request_snapshot();
+	cn_bed_run(CN_SEC(10));
+	assert_true(a->d->snapshot.is_stuck);
+	a->n_copies /= 8;
 	assert_goes_on();
 }
 
@@ -521,6 +663,14 @@ int main(int argc, char **argv)
 		DIRECT(a_shortage_passes_on_a_disk_of_the_manuals_size),
 		DIRECT(a_shortage_of_quota_passes),
 		DIRECT(a_shortage_passes_on_a_small_disk_despite_a_restart),
+		DIRECT(a_restart_in_a_shortage_stops_no_writes),
+		DIRECT(an_upgrade_in_a_shortage_stops_no_writes),
+		DIRECT(a_shortage_passes_on_a_small_disk_after_an_upgrade),
+		DIRECT(a_start_notices_an_enlarged_disk),
+		DIRECT(a_snapshot_is_retried_only_with_more_room),
+		DIRECT(a_few_writes_earn_a_snapshot_no_retry),
+		DIRECT(a_requested_snapshot_is_tried_without_more_room),
+		DIRECT(a_state_that_shrinks_after_an_attempt_ends_a_shortage),
 		DIRECT(a_state_that_has_shrunk_ends_a_shortage),
 		TEST(a_log_that_stands_still_says_so),
 		TEST(a_small_disk_gives_a_backup),

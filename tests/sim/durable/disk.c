@@ -3,8 +3,6 @@
 #include "ipc-shm/replication/consensus/recover.h"
 #include "tests/sim/durable/parts.h"
 
-#define SEGMENT_LEN 32768u
-
 int disk_open(struct slot *s)
 {
 	struct cn_store_options options = {.name = "sim",
@@ -127,6 +125,8 @@ static void check_trim(const struct slot *s, const struct cn_store_request *r)
 static void account(struct slot *s, const struct cn_store_request *r)
 {
 	run.marks[MARK_DISK_FULL] += r->result == CN_STORE_FULL;
+	s->n_snapshots_full += r->result == CN_STORE_FULL && r->op == CN_STORE_SNAPSHOT_WRITE &&
+			       !s->d->snapshot.received;
 	run.n_replay_reads += r == &s->d->apply.io.request && r->op == CN_STORE_READ &&
 			      r->result == CN_STORE_OK && r->len != 0;
 	s->was_full |=

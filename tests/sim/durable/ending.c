@@ -357,5 +357,8 @@ void ending_run(void)
 		if (!has_service && run.sim->opt.seed % 4 == 1 && run.sim->check.n == 0) {
 			small_disks_try();
 		}
+		if (!has_service && run.sim->opt.seed % 4 == 2 && run.sim->check.n == 0) {
+			shortages_try();
+		}
 	}
 }

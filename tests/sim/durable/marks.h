@@ -47,6 +47,8 @@
 	X(NAMED, "differences that were named, outlasted a restart, and were repaired") \
 	X(MINORITY_STOPPED, "stops of a minority beside faulty programs") \
 	X(SMALL_DISKS, "refills during which disks without room for a snapshot went on") \
+	X(SHORTAGE_OVER, "rounds of writes that were judged after a shortage of disk space") \
+	X(SHORTAGE_RESTART, "restarts during a shortage that had to leave a replica serving") \
 	X(CONVERGED, "runs that ended with all replicas equal and writing") \
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \

@@ -151,7 +151,14 @@ void faulty_watch(const struct slot *s);
 /** Tries the guards once all replicas work, and leaves them so. @return false after a violation */
 bool faulty_end(void);
 
+/* shortages.c */
+/** Plays shortages that pass, if the run allows it. Nothing may follow. */
+void shortages_try(void);
+
 /* small_disks.c */
+/** Gives each replica a large snapshot, and no retention. @return false if the run rules that out
+ */
+bool small_disks_grow_snapshots(void);
 /** Refills a replica beside disks that are too small, if the run allows it. Nothing may follow. */
 void small_disks_try(void);
 

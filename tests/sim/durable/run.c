@@ -66,7 +66,8 @@ static void process_start(struct slot *s)
 		.replicas = may_found && !run.recovered ? run.replicas : CORONET_REPLICAS_MAX,
 		.timeout_ms = (uint32_t)(6 * run.sim->opt.token / CN_MS(1)) + 1,
 		.no_sync = run.no_sync,
-		.retention = run.retention};
+		.retention = run.retention,
+		.catch_up_rate = s->catch_up_rate};
 	struct cn_durable_host host = {.limits = run.limits,
 		.incarnation = ++run.n_incarnations,
 		.default_id = s->node->id,

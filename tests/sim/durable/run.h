@@ -15,6 +15,7 @@
  *   compare.c  `coronet replica check`, and the predicate on its verdicts
  *   faulty.c   programs with faulty replies, and the predicate on the guards
  *   small_disks.c the same predicate with too little room for a snapshot
+ *   shortages.c shortages of disk space that pass, and the predicates on them
  *   strikes.c  faults of processes, power and disks
  *
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
@@ -29,7 +30,9 @@
  * the program's limit, a trim spares what another voter lacks. D16: with own_state, no received
  * snapshot stays beside a state that is stored. D17: no peer or mirror gets the state of a replica
  * that is known to differ. D18: only a faulty replica is barred, and once the faults have ended, a
- * majority that has every write serves.
+ * majority that has every write serves. D19: a shortage of disk space that is over stops no log.
+ * D20: in a shortage, a log stops only at the limits in the manual, with or without a restart.
+ * D21: a snapshot that has filled a disk is not tried again with the same state and room.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -46,6 +49,7 @@
 /** Members of a view: besides the replicas, dead processes whose leave is still to come. */
 #define VIEW_MAX     64u
 #define DATAGRAM_MAX 900u
+#define SEGMENT_LEN  32768ul
 /** Sends that find the queue full [ppm]. */
 #define QUEUE_FULL_PPM 10000u
 /** Until all replicas agree, at most [token timeouts]. */
@@ -112,6 +116,7 @@ struct slot {
 	cn_ns turn_at;
 	cn_ns lag; /**< until it reads an event, at most */
 	uint32_t write_ppm;
+	uint64_t catch_up_rate; /**< of its next start [bytes/s]; 0: no limit */
 	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
 	bool was_marked;
 	uint64_t checked_epoch; /**< whose history was compared with the run's */
@@ -150,6 +155,7 @@ struct slot {
 	cn_ns disk_delay, disk_slow_until;
 	bool tear_power;              /**< the crash that is armed is a power failure */
 	bool was_full;                /**< a request has ever met or seen a shortage */
+	uint64_t n_snapshots_full;    /**< own ones that have met a full disk or quota */
 	bool harmed;                  /**< its disk has ever had a fault that may mark it */
 	bool suspect;                 /**< and no repair has been seen since */
 	uint64_t promised, answered;  /**< the last epoch that it has stored, and answered */

@@ -41,10 +41,13 @@ static bool all_have_ballast(void)
 	return true;
 }
 
-static bool grow_snapshots(void)
+bool small_disks_grow_snapshots(void)
 {
 	const struct cn_durable_request request = {CN_DURABLE_SNAPSHOT, 0, UINT64_MAX};
 
+	if (run.own_state || !all_vote()) {
+		return false;
+	}
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		s->disk_delay = run.sim->opt.token / 64;
 		s->d->config.retention = 0;
@@ -120,7 +123,7 @@ void small_disks_try(void)
 	struct slot *emptied = &run.slots[below(run.n_slots)];
 	const uint64_t n_incidents = ending_n_incidents();
 
-	if (run.own_state || !all_vote() || !grow_snapshots()) {
+	if (!small_disks_grow_snapshots()) {
 		return;
 	}
 	write_some(LOG_ROUNDS);

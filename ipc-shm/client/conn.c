@@ -470,6 +470,16 @@ cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 	return err;
 }
 
+bool cn_conn_has_backlog(struct cn_conn *c)
+{
+	uint64_t room;
+
+	lock_submit(c);
+	room = cn_spsc_var_room(&c->common->submit);
+	cn_lock_release(&c->common->submit_lock);
+	return room != c->common->submit.cap;
+}
+
 /*
  * Sends an ask; the call lock is held. sendmmsg() stores the length that it has sent in shared
  * memory, so a successor knows whether an answer is due even if we die before the call returns.

@@ -53,6 +53,7 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->owing);
 	cn_list_init(&d->leaving);
 	cn_list_init(&d->reports);
+	cn_list_init(&d->ordered);
 	d->heartbeat_due = conf->never_sleeps ? 0 : CN_NEVER;
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);
 	d->pool.staging = aligned_alloc(
@@ -185,6 +186,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	cn_list_init(&c->owing);
 	cn_list_init(&c->leaving);
 	cn_list_init(&c->report);
+	cn_list_init(&c->ordered);
 	cn_intake_init(c);
 	cn_flow_init(&c->flow, &c->shared->deliver, c->deliver_data, c->ring_cap);
 	cn_bell_init(&c->shared->deliver.armed);
@@ -221,6 +223,7 @@ static void client_gone(struct cn_desk *d, struct cn_client *c)
 	}
 	/* What it has committed until now is sent, and nothing that it may still write. */
 	c->stop = c->deaf ? c->scan : c->scan + cn_spsc_var_pending(&c->submit, c->scan);
+	cn_barrier_add(c, c->stop);
 	if (c->submit.bad) {
 		cn_desk_drop(d, c);
 	}
@@ -268,6 +271,7 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	cn_list_del(&c->tight);
 	cn_list_del(&c->leaving);
 	cn_list_del(&c->report);
+	cn_list_del(&c->ordered);
 	cn_assert(c->idle_idx == CN_DESK_AWAKE);
 	d->slots[c->slot] = NULL;
 	c->due |= CN_DESK_DUE_RELEASED;

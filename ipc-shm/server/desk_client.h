@@ -9,6 +9,7 @@
 
 #include "ipc-shm/proto/service.h"
 #include "ipc-shm/proto/shared.h"
+#include "ipc-shm/server/barrier.h"
 #include "ipc-shm/server/desk_item.h"
 #include "ipc-shm/server/flow.h"
 #include "rings/base/list.h"
@@ -57,6 +58,7 @@ struct cn_client {
 	struct cn_list owing;   /**< in the list of clients with due events */
 	struct cn_list leaving; /**< in the list of clients that are gone and wait to end */
 	struct cn_list report;  /**< in the list of clients whose lag is to be reported */
+	struct cn_list ordered; /**< in the list of clients with barriers */
 	uint32_t idle_idx;      /**< place in the array of idle clients, or CN_DESK_AWAKE */
 	cn_ns active_ns;        /**< last request */
 
@@ -69,6 +71,7 @@ struct cn_client {
 	uint64_t scan;        /**< cursor: all before it has been looked at */
 	uint64_t send;        /**< cursor: all before it has been sent or dropped */
 	uint64_t mark;        /**< cursor: `scan` at the last cn_desk_mark() */
+	uint64_t limit;       /**< cursor: barriers let its turn send all before it */
 	uint64_t skip_end;    /**< cursor: no record from here on is marked in `skip` */
 	uint32_t kept;        /**< messages between the two, at the time of the scan */
 	uint64_t stop;        /**< once gone: nothing behind it is looked at */
@@ -91,6 +94,7 @@ struct cn_client {
 	int refusal;          /**< -errno of opened() */
 
 	struct cn_flow flow;
+	struct cn_barriers barriers;
 };
 
 #endif

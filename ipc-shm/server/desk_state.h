@@ -38,6 +38,8 @@ struct cn_desk {
 	struct cn_list owing;
 	struct cn_list leaving;
 	struct cn_list reports;
+	struct cn_list ordered;
+	uint64_t tickets; /**< the last one that barrier.c has given out */
 	uint32_t n_tight;
 	struct cn_idle_clients idle;
 	cn_ns heartbeat_due;      /**< of conf.page; CN_NEVER: it has none */

@@ -2,7 +2,8 @@
 /*
  * Whose message is sent next; see desk.h. Reports of slow clients come first, then the control
  * plane's port, then the clients in turn, by bytes. What was offered stays first until it has been
- * sent: parts of it may be in frames. Only short messages of other clients pass it.
+ * sent: parts of it may be in frames. Only short messages of other clients pass it. No message
+ * passes a barrier (barrier.h).
  */
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
@@ -44,29 +45,42 @@ static void offer_report(struct cn_desk *d)
 	}
 }
 
+static uint64_t oldest_barrier(struct cn_desk *d)
+{
+	return CN_LIKELY(cn_list_empty(&d->ordered)) ? CN_BARRIER_NONE : cn_barrier_oldest(d);
+}
+
+/** Sets a client's limit. @return true if its next message may go before the oldest barrier */
+static bool may_send(struct cn_client *c, uint64_t oldest)
+{
+	c->limit = oldest == CN_BARRIER_NONE ? c->scan : cn_barrier_limit(c, oldest);
+	return c->send < c->limit;
+}
+
 /** Offers the next message of the clients. marked: only of those that have marked ones left. */
 static CN_NOINLINE const struct cn_out *offer_in_turn(struct cn_desk *d, bool marked)
 {
 	uint32_t budget = PASS_MAX;
+	uint64_t oldest = oldest_barrier(d);
 	struct cn_list *at = d->ready.next;
 
 	while (d->out == NULL && budget != 0 && at != &d->ready) {
 		struct cn_client *c = CN_CONTAINER_OF(at, struct cn_client, ready);
 		struct cn_list *before = at->prev;
 
-		if (marked && c->send >= c->mark) {
+		if ((marked && c->send >= c->mark) || !may_send(c, oldest)) {
 			at = at->next;
-			continue;
-		}
-		if (c->credit <= 0) { /* ends: each round adds, and what is owed is bounded */
+		} else if (c->credit <= 0) { /* ends: each round adds, and debts are bounded */
 			c->credit += QUANTUM;
 			cn_list_del(&c->ready);
 			cn_list_add_tail(&d->ready, &c->ready);
-		} else {
-			d->out = offer(d, c, &budget);
-			d->cur_marked = marked && d->out != NULL && c->send < c->mark;
+			at = before->next;
+		} else if ((d->out = offer(d, c, &budget)) != NULL) {
+			d->cur_marked = marked && c->send < c->mark;
+		} else { /* its barrier may be gone, and earlier clients be free to send */
+			oldest = oldest_barrier(d);
+			at = d->ready.next;
 		}
-		at = before->next;
 	}
 	return d->out;
 }
@@ -155,7 +169,7 @@ static CN_ALWAYS_INLINE bool first_record(
 	if (got <= 0 && cn_intake_backlog(c) == 0) {
 		cn_list_del(&c->ready);
 	}
-	return got > 0;
+	return got > 0 && c->send < c->limit;
 }
 
 /* The message of that record; NULL if the service has dropped it, or holds the client back. */
@@ -241,6 +255,7 @@ bool cn_desk_interleave(void *desk, struct cn_batch_space *space)
 {
 	struct cn_desk *d = desk;
 	struct interleaved f = {.space = space, .budget = PASS_MAX};
+	const uint64_t oldest = oldest_barrier(d);
 
 	if (d->cur == NULL || cn_intake_backlog(d->cur) <= SPARSE_MAX) {
 		return false;
@@ -249,7 +264,7 @@ bool cn_desk_interleave(void *desk, struct cn_batch_space *space)
 		if (space->n == space->max || space->cap - space->bytes < CN_BATCH_HEAD_MAX) {
 			break;
 		}
-		if (may_pass(c)) {
+		if (may_pass(c) && may_send(c, oldest)) {
 			interleave_client(d, c, &f);
 		}
 	}

@@ -50,6 +50,12 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 	return true;
 }
 
+static enum cn_take ask_service(struct cn_client *c, const struct cn_request *req)
+{
+	return c->barriers.n == 0 || cn_barrier_has_room(c) ? c->ops->request(c->svc, c, req)
+							    : CN_TAKE_WAIT;
+}
+
 /** @return type and flags in one word. The requests of a batch have the same. */
 static uint32_t kind_of(uint16_t type, uint16_t flags)
 {
@@ -96,10 +102,10 @@ static CN_NOINLINE uint32_t scan_batch(
 	return n;
 }
 
-/** @return the bytes from `send` on that are scanned, marked if need be, and not to be skipped */
+/** @return the bytes from `send` on that are allowed, marked if need be, and not to be skipped */
 static uint64_t batch_span(const struct cn_client *c, const struct cn_batch_space *space)
 {
-	uint64_t end = space->marked ? CN_MIN(c->mark, c->scan) : c->scan;
+	uint64_t end = space->marked ? CN_MIN(c->mark, c->limit) : c->limit;
 
 	/* No more than this can fit, so that the search is short. */
 	end = CN_MIN(end, c->send + space->cap + space->max * CN_SPSC_VAR_BYTES(1));
@@ -156,6 +162,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 		struct cn_spsc_var_rec rec;
 		struct cn_request req;
 		uint64_t at = c->scan;
+		uint32_t replies = c->replies;
 		int got = cn_spsc_var_next(&c->submit, &c->scan, &rec);
 
 		if (got <= 0) {
@@ -172,13 +179,17 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			memcpy(c->copy, rec.data, rec.len);
 			req.body = c->copy;
 		}
-		if (!decided(c, c->ops->request(c->svc, c, &req), at)) {
+		if (!decided(c, ask_service(c, &req), at)) {
 			err = -EPROTO;
 			break;
 		}
 		if (c->waiting) {
 			CN_FIGURE_ADD(c->holds, !held);
 			break;
+		}
+		/* The answer to a part of a long message does not end the client's call. */
+		if (c->replies != replies && req.type != CN_REQ_CPG_PARTIAL_MCAST && !c->gone) {
+			cn_barrier_add(c, cn_intake_is_skipped(c, at) ? at : c->scan);
 		}
 		held = false;
 		c->has_sent |= req.type == CN_REQ_CPG_MCAST || req.type == CN_REQ_CPG_PARTIAL_MCAST;

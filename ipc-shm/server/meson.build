@@ -1,6 +1,7 @@
 # The server: desk, flow, intake, port on the data plane; server, session, report on the control
 # plane. It knows neither the poll core nor the control thread's loop.
 ipc_server_lib = static_library('ipc_server',
+  'barrier.c',
   'desk.c',
   'desk_poll.c',
   'desk_turn.c',

@@ -4,12 +4,14 @@
 hot_ring.transport() has the part that each transport must pass."""
 
 import json
+import os
+import sys
 
 import hot_ring
 import netns
 import shaping
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 
 FLOOD = ("--rate", 400, "--min", 60000, "--max", 70000)
 SHORT = ("--random", "--rate", 100, "--max", 500)
@@ -46,9 +48,31 @@ def shallow_buffers(args):
         return f"{dropped:.2f} % dropped; {hot_ring.end(run)}"
 
 
+def delivery_order(run, n_long, then):
+    program = os.path.join(os.path.dirname(os.path.abspath(__file__)), "long_then_short.py")
+    return run.cluster.run(1, [sys.executable, program, str(n_long), then]).stdout.strip()
+
+
+def ordered_by_a_call(args):
+    """What a client has sent before a call that waits for the daemon, or before its end, precedes
+    another client's later message."""
+    with vsrun.Run(args.build, 2, seed=args.seed) as run:
+        run.up()
+        run.wait()
+        with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS):
+            for then in ("local_get", "membership_get", "iteration", "leave", "finalize", "exit"):
+                expect_safe(delivery_order(run, 4, then) == "LLLLs", f"passed a {then}")
+            vsrun.wait_for(lambda: delivery_order(run, 4, "pause") != "LLLLs", 30,
+                           lambda: "without a call the short message does not pass either")
+
+
 def turned_off(args):
     with vsrun.Run(args.build, 2, {"congestion_control": "no"}, seed=args.seed) as run:
         run.up()
+        run.wait()
+        with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS):
+            delivery_order(run, 4, "pause")
+        expect_equal("interleaved frames", run.fresh_figures(1)["srp.mcast_interleaved"], 0)
         hot_ring.send(run, *run.nodes)
         hot_ring.grows(run, "srp.mcast_tx", 80)
         expect_equal("the limit", congestion_limit(run, 1), "off")
@@ -57,4 +81,5 @@ def turned_off(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
-                [("shallow buffers", shallow_buffers), ("turned off", turned_off)])
+                [("shallow buffers", shallow_buffers), ("ordered by a call", ordered_by_a_call),
+                 ("turned off", turned_off)])

@@ -315,8 +315,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.congestion_control", BOOL(NO_YES), RESTART, .deflt = "yes",
 		CONF(totem.congestion_control),
 		.help = "Coronet's own. Senders keep no more frames in flight than the network "
-			"carries without loss or long queues. `no` on any node turns it off, and "
-			"so "
+			"carries without loss or long queues, and short messages pass long ones. "
+			"`no` on any node turns both off, and so "
 			"does a member that runs Corosync or a release before 0.8.0."},
 	{"totem.busy_poll", U32, RESTART, .unit = "us", .min = 0, .max = 10000, .deflt = "100",
 		CONF(totem.busy_poll_us),

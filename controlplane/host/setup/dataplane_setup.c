@@ -358,8 +358,7 @@ static int open_sync(struct cn_planes *p)
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
 			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
 			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS | CN_FEATURE_DIRECT |
-			    CN_FEATURE_FRAME_HANDOVER | CN_FEATURE_INTERLEAVE |
-			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+			    CN_FEATURE_FRAME_HANDOVER | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};
 	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);
@@ -374,7 +373,7 @@ static int open_sync(struct cn_planes *p)
 		sc.features |= CN_FEATURE_BACKPRESSURE;
 	}
 	if (p->conf->totem.congestion_control) {
-		sc.features |= CN_FEATURE_CONGESTION;
+		sc.features |= CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE;
 	}
 	if (wants_hot_ring(p->conf)) {
 		sc.features |= CN_FEATURE_HOT;

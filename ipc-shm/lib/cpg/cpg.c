@@ -261,6 +261,16 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 	return change_membership(h, &req, CN_CPG_OUTSIDE);
 }
 
+cs_error_t cn_cpg_ask(
+	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
+{
+	cs_error_t err = cn_conn_has_backlog(h->life.conn)
+				 ? cn_life_call(&h->life, CN_REQ_CPG_LOCAL_GET, NULL, 0, NULL, 0)
+				 : CS_OK;
+
+	return err == CS_OK ? cn_conn_ask(h->life.conn, type, body, len, ret) : err;
+}
+
 CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *groupName,
 	struct cpg_address *member_list, int *member_list_entries)
 {
@@ -280,7 +290,7 @@ CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *gr
 		return CS_ERR_BAD_HANDLE;
 	}
 	cn_cpg_name_set(&ask.group, groupName);
-	err = cn_conn_ask(h->life.conn, CN_ASK_CPG_MEMBERSHIP, &ask, sizeof ask, &buf);
+	err = cn_cpg_ask(h, CN_ASK_CPG_MEMBERSHIP, &ask, sizeof ask, &buf);
 	if (err == CS_OK) {
 		rep.n = CN_MIN(rep.n, CN_ASK_CPG_MEMBERS_MAX);
 		memcpy(member_list, rep.members, rep.n * sizeof rep.members[0]);

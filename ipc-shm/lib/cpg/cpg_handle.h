@@ -79,6 +79,16 @@ CN_MUST_CHECK cs_error_t cn_cpg_large_send(struct cn_cpg *h, cpg_guarantee_t gua
 	const struct iovec *iov, unsigned n_iov, size_t len);
 
 /**
+ * As cn_conn_ask(). The control thread answers, so the poll thread would not learn of the call. It
+ * is told first if messages wait, or other clients' later ones could pass them.
+ *
+ * @return as cn_conn_ask()
+ * @role any
+ */
+CN_MUST_CHECK cs_error_t cn_cpg_ask(
+	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret);
+
+/**
  * Ends all iterations of a handle.
  *
  * @param h what is behind the handle; nobody else is there

@@ -64,7 +64,7 @@ static cs_error_t begin(struct cn_cpg *h, cpg_iteration_type_t type, const struc
 	if (group != NULL) {
 		cn_cpg_name_set(&ask.group, group);
 	}
-	err = cn_conn_ask(h->life.conn, CN_ASK_CPG_ITER_INIT, &ask, sizeof ask, &buf);
+	err = cn_cpg_ask(h, CN_ASK_CPG_ITER_INIT, &ask, sizeof ask, &buf);
 	it->id = rep.id;
 	return err;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which messages the client poller lets pass another client's long one. */
+/* Which messages the client poller lets pass those of another client. */
 #include "ipc-shm/server/desk.h"
 #include "tests/unit/ipc-shm/fake_service.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 /* after the three that it wants before it */
 #include <cmocka.h>
 
@@ -155,6 +156,113 @@ static void interleave__a_client_that_was_held__waits_for_its_turn(void **state)
 	assert_string_equal(interleave(false), "a");
 }
 
+/** Sends all that may be sent. @return the letters, of up to `most` messages */
+static const char *drain(size_t most)
+{
+	static char letters[1024];
+	const struct cn_out *out;
+	size_t n = 0;
+
+	for (; n < most && (out = cn_desk_next(desk)) != NULL; n++) {
+		letters[n] = *(const char *)out->body;
+		cn_desk_sent(desk);
+		cn_desk_check(desk);
+	}
+	letters[n] = '\0';
+	return letters;
+}
+
+static void call(unsigned client)
+{
+	submit(client, CN_FAKE_REPLY, '-', 1);
+}
+
+static void barrier__an_answer__keeps_later_messages_behind(void **state)
+{
+	(void)state;
+	submit(FLOODER, CN_FAKE_SEND, 'M', LONG);
+	call(FLOODER);
+	submit(FLOODER, CN_FAKE_SEND, 'N', LONG);
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	assert_string_equal(interleave(false), "");
+	assert_string_equal(drain(2), "LM");
+	assert_string_equal(drain(9), "aN");
+}
+
+static void barrier__the_end_of_a_client__keeps_later_messages_behind(void **state)
+{
+	(void)state;
+	submit(FLOODER, CN_FAKE_SEND, 'M', LONG);
+	cn_desk_command(desk,
+		&(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .client = clients[FLOODER].c});
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	assert_string_equal(interleave(false), "");
+	assert_string_equal(drain(9), "LMa");
+}
+
+static void barrier__of_a_third_client__stops_messages_that_pass(void **state)
+{
+	(void)state;
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	call(FIRST);
+	submit(SECOND, CN_FAKE_SEND, 'B', 2000);
+	call(SECOND);
+	submit(FIRST, CN_FAKE_SEND, 'c', 10);
+	assert_string_equal(interleave(false), "a");
+	assert_string_equal(interleave(false), "");
+	cn_desk_sent(desk);
+	assert_string_equal(drain(9), "Bc");
+}
+
+/** More calls than a client has barriers: it waits, and loses none. */
+static void barrier__two_clients_call_in_turn__their_messages_alternate(void **state)
+{
+	char got[1024] = "", wanted[1024] = "L";
+
+	(void)state;
+	for (unsigned i = 0; i < 600; i++) {
+		const unsigned client = FIRST + i % 2;
+
+		wanted[i + 1] = (char)('a' + i % 26);
+		assert_true(cn_fake_client_put(&clients[client], CN_FAKE_SEND, &wanted[i + 1], 1));
+		assert_true(cn_fake_client_put(&clients[client], CN_FAKE_REPLY, "", 0));
+		while (clients[client].c->replies <= i / 2) {
+			if (cn_desk_poll(desk, 1) == 0) {
+				strcat(got, drain(1));
+			}
+		}
+	}
+	assert_in_range(strlen(got), 1, 600);
+	assert_string_equal(strcat(got, drain(600)), wanted);
+}
+
+static void barrier__after_each_message_of_a_flood__starves_nobody(void **state)
+{
+	(void)state;
+	call(FLOODER);
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	assert_string_equal(interleave(false), "");
+	submit(FLOODER, CN_FAKE_SEND, 'M', LONG);
+	call(FLOODER);
+	submit(FLOODER, CN_FAKE_SEND, 'N', LONG);
+	call(FLOODER);
+	assert_string_equal(drain(9), "LMaN");
+}
+
+static void barrier__of_a_held_client__delays_nobody_until_it_resumes(void **state)
+{
+	(void)state;
+	submit(FIRST, CN_FAKE_SEND, 'A', LONG);
+	submit(FIRST, CN_FAKE_SEND, 'B', LONG);
+	call(FIRST);
+	cn_desk_api.hold(clients[FIRST].c);
+	submit(SECOND, CN_FAKE_SEND, 'c', 10);
+	assert_string_equal(drain(9), "Lc");
+	submit(SECOND, CN_FAKE_SEND, 'd', 10);
+	cn_desk_api.resume(clients[FIRST].c);
+	assert_string_equal(drain(9), "ABd");
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -165,6 +273,12 @@ int main(void)
 		T(interleave__without_a_lease__only_marked_messages),
 		T(interleave__a_flood_of_short_messages__waits_for_its_turn),
 		T(interleave__a_client_that_was_held__waits_for_its_turn),
+		T(barrier__an_answer__keeps_later_messages_behind),
+		T(barrier__the_end_of_a_client__keeps_later_messages_behind),
+		T(barrier__of_a_third_client__stops_messages_that_pass),
+		T(barrier__two_clients_call_in_turn__their_messages_alternate),
+		T(barrier__after_each_message_of_a_flood__starves_nobody),
+		T(barrier__of_a_held_client__delays_nobody_until_it_resumes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

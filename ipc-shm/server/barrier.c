@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The order between the messages of different clients; see barrier.h. */
+#include "ipc-shm/server/barrier.h"
+
+#include "ipc-shm/server/desk_state.h"
+
+static struct cn_barrier *nth(struct cn_client *c, uint32_t i)
+{
+	return &c->barriers.queue[(c->barriers.first + i) % CN_BARRIERS_MAX];
+}
+
+/** Forgets the barriers whose messages have been sent. @return how many are left */
+static uint32_t count_pending(struct cn_client *c)
+{
+	for (; c->barriers.n != 0 && nth(c, 0)->upto <= c->send; c->barriers.n--) {
+		c->barriers.first++;
+	}
+	return c->barriers.n;
+}
+
+bool cn_barrier_has_room(struct cn_client *c)
+{
+	return count_pending(c) < CN_BARRIERS_MAX - 1; /* the last is for the client's end */
+}
+
+void cn_barrier_add(struct cn_client *c, uint64_t upto)
+{
+	struct cn_desk *d = c->desk;
+	struct cn_barriers *b = &c->barriers;
+
+	if (upto <= c->send) {
+		return;
+	}
+	/* Barriers of one client with no other ticket between them are one. */
+	if (b->n == 0 || nth(c, b->n - 1)->ticket != d->tickets) {
+		cn_assert(b->n < CN_BARRIERS_MAX);
+		nth(c, b->n++)->ticket = ++d->tickets;
+	}
+	nth(c, b->n - 1)->upto = upto;
+	if (cn_list_empty(&c->ordered)) {
+		cn_list_add_tail(&d->ordered, &c->ordered);
+	}
+}
+
+uint64_t cn_barrier_oldest(struct cn_desk *d)
+{
+	uint64_t oldest = CN_BARRIER_NONE;
+
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->ordered, ordered) {
+		if (count_pending(c) == 0) {
+			cn_list_del(&c->ordered);
+		} else if (cn_desk_sendable(c) != 0) {
+			oldest = CN_MIN(oldest, nth(c, 0)->ticket);
+		}
+	}
+	return oldest;
+}
+
+uint64_t cn_barrier_limit(struct cn_client *c, uint64_t oldest)
+{
+	struct cn_barrier *seen = &c->barriers.seen;
+
+	if (c->barriers.n != 0 && nth(c, 0)->ticket == oldest) {
+		return CN_MIN(nth(c, 0)->upto, c->scan);
+	}
+	if (seen->upto <= c->send) {
+		*seen = (struct cn_barrier){.upto = c->scan, .ticket = ++c->desk->tickets};
+	}
+	return seen->ticket < oldest ? seen->upto : c->send;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The order between the messages of different clients. Clients take turns, and short messages pass
+ * long ones. But Corosync has one queue for all, and programs rely on it: what a client has
+ * submitted before it waited for an answer, or before it ended, precedes whatever any client
+ * submits afterwards. Such a place in a submit queue is a *barrier*.
+ *
+ * Barriers get ascending tickets. So do the waiting messages of a client that meets another's
+ * barrier, and they wait only for the lower tickets, so a stream of barriers starves nobody. A
+ * client that backpressure holds delays nobody, or one slow reader would stop all groups.
+ */
+#ifndef CN_BARRIER_H
+#define CN_BARRIER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CN_BARRIERS_MAX 128u
+#define CN_BARRIER_NONE UINT64_MAX
+
+struct cn_client;
+struct cn_desk;
+
+struct cn_barrier {
+	uint64_t upto; /**< cursor in the submit queue */
+	uint64_t ticket;
+};
+
+/** Those of one client. */
+struct cn_barriers {
+	uint32_t first;
+	uint32_t n;
+	struct cn_barrier seen; /**< the messages before it have waited since this ticket */
+	struct cn_barrier queue[CN_BARRIERS_MAX];
+};
+
+/** @return false if the client's next request has to wait for lack of room @role owner */
+bool cn_barrier_has_room(struct cn_client *c);
+/** Orders a client's messages before the cursor `upto` ahead of all later ones. @role owner */
+void cn_barrier_add(struct cn_client *c, uint64_t upto);
+/** @return the lowest ticket of a barrier that delays others, or CN_BARRIER_NONE @role owner */
+uint64_t cn_barrier_oldest(struct cn_desk *d);
+/** @return the cursor up to which a client may send while that ticket is the oldest @role owner */
+uint64_t cn_barrier_limit(struct cn_client *c, uint64_t oldest);
+
+#endif

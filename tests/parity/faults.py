@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each function returns a fault, which is a function of the hosts. Times are in seconds."""
 
+import itertools
 import signal
 import time
 
 import harness  # noqa: F401
 import harms
 from checks import expect
+from hosts import ARBITER
 
 # Both daemons have dropped a silent member of five by then.
 LONG = 20
@@ -304,4 +306,45 @@ def new_setting(node, **totem):
         hosts.wait_whole()
         hosts.start_application(node)
         hosts.count_rings(20)
+    return fault
+
+
+def device_replaced(quorum):
+    """A rolling restart replaces the quorum device by these lines of the section."""
+    def fault(hosts):
+        hosts.quorum, hosts.has_device = quorum, False
+        for node in reversed(hosts.nodes):
+            hosts.kill(node, signal.SIGTERM)
+            hosts.configure(node)
+            hosts.start(node)
+            hosts.wait_whole()
+            hosts.start_application(node)
+    return fault
+
+
+def forced_quorum(side, *arguments):
+    """The nodes hear no other, and the last of them restarts, so that theirs is the later ring.
+    corosync-quorumtool gives them quorum with these arguments. Then the network is repaired."""
+    def has_ring(hosts, nodes):
+        return hosts.events(nodes[0], "quorum")[-1].numbers[2:] == nodes
+
+    def has_quorum(hosts, node):
+        return hosts.events(node, "quorum")[-1].numbers[0]
+
+    def fault(hosts):
+        others = tuple(node for node in hosts.nodes if node not in side)
+        for source, target in itertools.product((*others, ARBITER), side):
+            hosts.cluster.cut(source, target)
+        hosts.wait(lambda: has_ring(hosts, others) and has_ring(hosts, side)
+                   and has_quorum(hosts, others[0]), "the device gives no side quorum")
+        hosts.has_device = False
+        hosts.kill(side[-1], signal.SIGTERM)
+        hosts.start(side[-1])
+        hosts.wait(lambda: has_ring(hosts, side), "the nodes that are cut off form no ring")
+        hosts.cluster.run(side[-1], ["corosync-quorumtool", *arguments],
+                          env=hosts.machines.env(side[-1]))
+        hosts.wait(lambda: has_quorum(hosts, side[-1]), "no quorum is forced")
+        hosts.cluster.merge()
+        hosts.wait_whole()
+        hosts.start_application(side[-1])
     return fault

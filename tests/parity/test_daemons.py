@@ -86,6 +86,12 @@ CASES = [
     *(Row(f"case: a host goes off, and a daemon {ends}",
           faults.restart_after_power_failure(5, 3, number), 5)
       for ends, number in (("restarts", signal.SIGTERM), ("crashes", signal.SIGKILL))),
+    Row("case: two_node replaces the device",
+        faults.device_replaced("two_node: 1\nwait_for_all: 0"), 2, device("ffsplit")),
+    Row("case: beside a device, a node gets a vote by hand", faults.forced_quorum((2,), "-v", "2"),
+        2, device("ffsplit"), totem={"transport": "udpu"}),
+    Row("case: beside a device, a half expects fewer votes",
+        faults.forced_quorum((3, 4), "-e", "3"), 4, device("ffsplit"), totem={"transport": "udpu"}),
     Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
 ]
 

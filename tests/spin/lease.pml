@@ -17,8 +17,11 @@
  *   MIXED     a node with a shorter patience may be proposed, or join the ring of the two
  *   OLD       the grantor is of release 0.5.0, and a third member may stop hearing the holder
  *   MERGES    the holder is patient, and the grantor may install a ring with it again
+ *   DEVICE    the holder has the votes with a quorum device's, and hears an outsider once an interval.
+ *             That one may be in the grantor's new ring, or have a quorum that was forced by hand
  *
- * The one assertion: the holder reports quorum only within BOUND of running time since the grantor's.
+ * The holder reports quorum only within BOUND of running time since the grantor's. And it gives the
+ * device's vote up only if the grantor has left: a ring that stays as it is ends no withdrawal.
  */
 
 #define GRACE    1
@@ -54,6 +57,8 @@
 #define SHORT_GRANT      13
 #define MERGE_GRACE      14
 #define MERGED_RING      15
+#define DEVICE_VOTE      16
+#define FORCED_QUORUM    17
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -93,6 +98,15 @@ byte third;
 #define FIRST_LOSS    (1 + (INTERVAL + 1) + INTERVAL + TIMEOUT) /* first_loss_at(), as a value of it */
 #define OUTLASTED     (FIRST_LOSS + SHORTER)
 
+/* The quorum device, and the outsider. */
+#ifdef DEVICE
+bool has_device = true;
+#else
+bool has_device;
+#endif
+bool forced;     /* the outsider has had a later quorum without any member of the old ring */
+byte untold;     /* ticks since its last heartbeat */
+
 /* The observer. */
 byte overlap;
 bool outvoted; /* the grantor has had its quorum */
@@ -117,7 +131,7 @@ bool excepted; /* one of the cases in which docs/reference/fencing.md promises o
 #endif
 #define IS_BOUND       (COUNTS(g_knows) && granted > 0)
 #define HAS_LEFT       (ring == FORMING || ring == QUORUM)
-#define IS_BACKED      (WANTS(h_stance) && h_counted && !waived && held > 0)
+#define IS_BACKED      (has_device || (WANTS(h_stance) && h_counted && !waived && held > 0))
 
 /* cn_lease_permits() */
 inline update_grant()
@@ -211,6 +225,14 @@ inline holder_receives()
 	m_stance = 0; m_agreed = 0; m_renews = 0; m_late = 0; m_queued = 0
 }
 
+/* has_enough(). The grantor's own word would only come sooner. */
+inline outsider_tells()
+{
+	has_device = has_device && !(RULE(DEVICE_VOTE) && (outvoted || (forced && !RULE(FORCED_QUORUM))));
+	untold = 0;
+	assert(has_device || HAS_LEFT)
+}
+
 /* cn_lease_resume(). Without the rule, each pause begins the lease afresh. */
 inline holder_resumes()
 {
@@ -238,11 +260,12 @@ inline tick(pauses)
 	unheard = MIN(unheard + 1, TIMEOUT);
 	third = (third == 0 -> 0 : MIN(third + 1, OUTLASTED));
 	unsent = MIN(unsent + 1, INTERVAL);
+	untold = (has_device -> untold + 1 : 0);
 	waiver_fresh = false
 }
 
 /* A holder that runs sends once an interval, and withdraws after the grace period. */
-#define MAY_PASS (paused || (unsent < INTERVAL && (unbacked < GRACE || !RULE(WITHDRAWAL))))
+#define MAY_PASS (paused || (unsent < INTERVAL && untold < INTERVAL && (unbacked < GRACE || !RULE(WITHDRAWAL))))
 
 active proctype pair()
 {
@@ -304,6 +327,10 @@ end:	do
 		overlap = 0;
 		excepted = excepted && (held > 0 || m_stance != 0)
 	   }
+#endif
+#ifdef DEVICE
+	:: d_step { !forced -> forced = true }
+	:: d_step { has_device -> outsider_tells() }
 #endif
 #ifdef SLOW
 	:: d_step {

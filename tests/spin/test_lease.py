@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the model of the quorum leases (lease.pml) exhaustively with spin, and shows that two
-sides have quorum for too long without each of its rules. lease_echo.pml is the alternative."""
+"""Checks the model of the quorum leases (lease.pml) exhaustively with spin, and shows that each
+rule is needed, mostly to end a second quorum in time. lease_echo.pml is the alternative."""
 
 import argparse
 import pathlib
@@ -18,12 +18,15 @@ RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "RUNNING_TIME": "PAUS
          "SHORTENING": "MIXED", "MEMBERS_ONLY": "MIXED",
          "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
          "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER",
-         "SHORT_GRANT": "OLD", "MERGE_GRACE": "MERGES", "MERGED_RING": "MERGES"}
+         "SHORT_GRANT": "OLD", "MERGE_GRACE": "MERGES", "MERGED_RING": "MERGES",
+         "DEVICE_VOTE": "DEVICE", "FORCED_QUORUM": "DEVICE"}
+# The rules whose absence breaks another assertion than the bound on two quorums.
+ASSERTIONS = {"FORCED_QUORUM": "has_device"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
 # Each rule is removed in turn, and the same faults are safe with it.
 SHORT_CASES = [*(("lease", faults, None) for faults in sorted(set(RULES.values()))),
-               *(("lease", f"WITHOUT={rule} {faults}", "overlap")
+               *(("lease", f"WITHOUT={rule} {faults}", ASSERTIONS.get(rule, "overlap"))
                  for rule, faults in RULES.items())]
 CASES = [*SHORT_CASES,
          *(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)

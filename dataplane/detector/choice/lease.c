@@ -405,29 +405,29 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 	return later;
 }
 
-/** The members that have gone on may be out of reach, while an outsider of their ring is heard. */
-static bool hears_later_quorum(const struct cn_detector *d)
-{
-	bool later = false;
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		later |= cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
-			 d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq;
-	}
-	return later;
-}
-
-/** The leases add up to a quorum with the device's vote only until others have had a later quorum
- * without us. That quorum has the device's vote, or does not need it. Otherwise a node that
- * wakes would keep its old quorum beside the new one for as long as it gathers. */
+/*
+ * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us, by
+ * its own word or an outsider's. Otherwise we would keep our old quorum for as long as we gather.
+ *
+ * FORCED_QUORUM. That outsider must have decided on a ring with a member and without us. Votes set
+ * by hand give outsiders a quorum too, and a ring of one would stay withdrawn beside it for ever.
+ */
 static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
 {
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
+	bool counts = quorum == CN_FORESEE_WITH_DEVICE && !cn_lease_is_superseded(d);
 
-	if (quorum == CN_FORESEE_WITH_DEVICE) {
-		return !cn_lease_is_superseded(d) && !hears_later_quorum(d);
+	for (uint32_t i = 0; i < d->n && counts; i++) {
+		bool is_rival = cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
+				d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq &&
+				cn_detector_has_decided(d, i) &&
+				!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN);
+
+		for (uint32_t k = 0; k < d->n && is_rival; k++) {
+			counts &= !d->node[k].member || !cn_detector_says(d, i, k, CN_PATH_CHOSEN);
+		}
 	}
-	return quorum == CN_FORESEE_YES;
+	return counts || quorum == CN_FORESEE_YES;
 }
 
 /*

@@ -25,7 +25,7 @@ struct cmap {
 	struct cn_cmap_clients clients; /**< first: its operations get the engine's address */
 	const struct cn_host *host;
 	uint64_t tracker; /**< of the version */
-	uint32_t n_trans; /**< of the view that is synchronised */
+	bool is_alone;    /**< in the view that is synchronised; even the first may have others */
 	uint64_t own;     /**< version with which that has begun */
 	uint64_t highest; /**< of all members so far */
 	bool met;         /**< others have been met once */
@@ -67,7 +67,7 @@ static void sync_init(void *env, const struct cn_view *v)
 {
 	struct cmap *e = env;
 
-	e->n_trans = v->n_trans;
+	e->is_alone = v->n_members == 1;
 	e->own = cn_map_u64(e->host->keys, CN_CMAP_WIRE_KEY, 0);
 	e->highest = e->own;
 }
@@ -88,7 +88,7 @@ static void sync_activate(void *env)
 {
 	struct cmap *e = env;
 
-	if (e->n_trans == 0 || e->met) {
+	if (e->is_alone || e->met) {
 		return;
 	}
 	e->met = true;

@@ -323,12 +323,12 @@ static void closed__client_with_trackers__nothing_is_left(void **state)
 
 /* Versions. */
 
-static void synchronise(uint32_t n_trans, uint32_t node, bool present, uint64_t version)
+static void synchronise(uint32_t n_trans, uint32_t n_members, bool present, uint64_t version)
 {
 	struct cn_cmap_wire_version v = {.present = present, .version = version};
-	struct cn_view view = {.n_trans = n_trans};
+	struct cn_view view = {.n_trans = n_trans, .n_members = n_members};
 	uint8_t msg[CN_SVC_HEADER + CN_CMAP_WIRE_BODY_MAX] = {0};
-	struct cn_svc_msg m = {.data = msg, .node = node};
+	struct cn_svc_msg m = {.data = msg, .node = 2};
 
 	engine->ordered->sync_init(e, &view);
 	engine->ordered->sync_process(e);
@@ -354,7 +354,7 @@ static void sync__versions__who_is_behind_leaves_at_the_first_meeting(void **sta
 		if (t[i].own != 0) {
 			assert_int_equal(cn_map_set_u64(host.keys, CN_CMAP_WIRE_KEY, t[i].own), 0);
 		}
-		synchronise(0, 2, t[i].present, t[i].other); /* alone before: not counted */
+		synchronise(0, 1, t[i].present, t[i].other); /* alone before: not counted */
 		assert_int_equal(stopped, -1);
 		synchronise(1, 2, t[i].present, t[i].other);
 		assert_int_equal(stopped, t[i].leaves ? 0 : -1);
@@ -369,6 +369,33 @@ static void sync__versions__who_is_behind_leaves_at_the_first_meeting(void **sta
 		(void)teardown(state);
 		(void)setup(state);
 	}
+}
+
+static void sync__first_ring_has_others__older_file_leaves_at_once(void **state)
+{
+	(void)state;
+	assert_int_equal(cn_map_set_u64(host.keys, CN_CMAP_WIRE_KEY, 4), 0);
+	synchronise(0, 2, true, 5);
+	assert_int_equal(stopped, 0);
+}
+
+static void sync__first_ring_has_others__stays_when_a_newer_file_joins(void **state)
+{
+	(void)state;
+	assert_int_equal(cn_map_set_u64(host.keys, CN_CMAP_WIRE_KEY, 4), 0);
+	synchronise(0, 2, true, 4);
+	synchronise(1, 2, true, 5);
+	assert_int_equal(stopped, -1);
+}
+
+static void sync__several_rings_alone__older_file_still_leaves(void **state)
+{
+	(void)state;
+	assert_int_equal(cn_map_set_u64(host.keys, CN_CMAP_WIRE_KEY, 4), 0);
+	synchronise(0, 1, true, 4);
+	synchronise(1, 1, true, 4);
+	synchronise(1, 2, true, 5);
+	assert_int_equal(stopped, 0);
 }
 
 static void version__changes_at_run_time__sent_even_if_there_is_no_room_at_first(void **state)
@@ -554,6 +581,9 @@ int main(void)
 		CASE(request__track__events_until_untracked),
 		CASE(closed__client_with_trackers__nothing_is_left),
 		CASE(sync__versions__who_is_behind_leaves_at_the_first_meeting),
+		CASE(sync__first_ring_has_others__older_file_leaves_at_once),
+		CASE(sync__first_ring_has_others__stays_when_a_newer_file_joins),
+		CASE(sync__several_rings_alone__older_file_still_leaves),
 		CASE(version__changes_at_run_time__sent_even_if_there_is_no_room_at_first),
 		CASE(message__malformed_or_unknown__dropped),
 	};

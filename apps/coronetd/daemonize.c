@@ -151,14 +151,14 @@ void cn_daemonize_ready(void)
 	}
 }
 
-void cn_daemonize_end(const char *pid_file)
+void cn_daemonize_end(const char *pid_file, enum cn_exit_status status)
 {
-	if (second_path != NULL) {
+	if (second_path != NULL && status != CN_EXIT_KILLED) {
 		(void)unlink(second_path);
 		(void)close(second_fd);
 		second_path = NULL;
 	}
-	if (pid_fd >= 0) {
+	if (pid_fd >= 0 && status != CN_EXIT_KILLED) {
 		(void)unlink(pid_file); /* ours by its lock */
 		(void)close(pid_fd);
 		pid_fd = -1;

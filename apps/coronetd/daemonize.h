@@ -38,7 +38,7 @@ bool cn_daemonize_follows_crash(void);
  * @role any */
 void cn_daemonize_ready(void);
 
-/** Removes the pid file. @role any */
-void cn_daemonize_end(const char *pid_file);
+/** Removes the pid files. A killed daemon leaves them behind, as a crash does. @role any */
+void cn_daemonize_end(const char *pid_file, enum cn_exit_status status);
 
 #endif

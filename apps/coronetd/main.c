@@ -154,21 +154,21 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 }
 
 /** Corosync takes a second to exit, and its peers' links then come up as much as a second after the
- * link delay. The others fence a node that has left under a running Pacemaker. If it could be back
- * sooner than Corosync, it could content its sbd where Corosync's host reboots. */
+ * link delay. A node that has left under a running Pacemaker is fenced, and could content its sbd
+ * by an earlier return. A killed daemon has not left, and must be back within the patience. */
 #define PATIENT_EXIT_DELAY_S 2u
 
 /** Runs the daemon to its end, and closes it. */
 static enum cn_exit_status serve(const struct daemon *d, struct cn_control *control)
 {
 	enum cn_exit_status status = cn_control_run(control);
-	bool is_patient = cn_control_is_patient(control);
+	bool has_left = cn_control_has_left_patiently(control);
 
 	if (d->is_corosync) {
 		cn_log(CN_LOG_SERV, LOG_NOTICE, "Unloading all Corosync service engines.");
 	}
 	cn_control_close(control);
-	if (is_patient) {
+	if (has_left) {
 		(void)sleep(PATIENT_EXIT_DELAY_S);
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s exiting with status %d", cn_version_text(),
@@ -218,7 +218,7 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		cn_control_close(control);
 	}
 	if (!cn_log_close()) {
-		cn_daemonize_end(pid_file_of(d));
+		cn_daemonize_end(pid_file_of(d), status);
 		_exit((int)status); /* exit() would wait for the log, too */
 	}
 	return status;
@@ -249,7 +249,7 @@ static enum cn_exit_status start(struct daemon *d)
 	}
 	if (status == CN_EXIT_OK) {
 		status = run(d, errbuf, sizeof errbuf);
-		cn_daemonize_end(pid_file_of(d));
+		cn_daemonize_end(pid_file_of(d), status);
 	}
 	if (status != CN_EXIT_OK && errbuf[0] != '\0') {
 		(void)fprintf(stderr, "coronetd: %s\n", errbuf);

@@ -432,11 +432,11 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 	return c->exit_status;
 }
 
-bool cn_control_is_patient(const struct cn_control *c)
+bool cn_control_has_left_patiently(const struct cn_control *c)
 {
 	const struct cn_conf_detector *d = &c->conf.conf->detector;
 
-	return d->patience_ms > d->short_patience_ms;
+	return d->patience_ms > d->short_patience_ms && cn_effects_left(c->effects);
 }
 
 static void start_watcher(struct cn_control *c)

@@ -37,8 +37,8 @@ CN_MUST_CHECK enum cn_exit_status cn_control_open(
  */
 enum cn_exit_status cn_control_run(struct cn_control *c);
 
-/** @return true if the settings in effect have Corosync's patience. @role control */
-bool cn_control_is_patient(const struct cn_control *c);
+/** @return true if the daemon has Corosync's patience, and has left its ring. @role control */
+bool cn_control_has_left_patiently(const struct cn_control *c);
 
 /** @return the poll core, which the application of an embedded node runs. @role control */
 struct cn_core *cn_control_core(struct cn_control *c);

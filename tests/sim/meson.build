@@ -66,13 +66,13 @@ sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/plays/leases.c', 'quorum/plays/outsiders.c', 'quorum/plays/choice.c',
   'quorum/plays/membership.c', 'quorum/plays/patience.c', 'quorum/plays/restarts.c',
   'quorum/plays/rivals.c', 'quorum/check_fencing.c', 'quorum/rates.c', 'quorum/soundness.c',
-  'seeds.c',
+  'quorum/operator.c', 'quorum/plays/operators.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 test('sim_quorum_known', executable('test_quorum_known', 'quorum/test_known.c',
   objects: sim_quorum.extract_all_objects(recursive: false), dependencies: [dep_sim, dep_cmocka],
   link_args: ['-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive',
-    '-Wl,--wrap=cn_untidy_run,--wrap=cn_seeds_main']),
+    '-Wl,--wrap=cn_untidy_run,--wrap=cn_operator_play,--wrap=cn_seeds_main']),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c', 'seeds.c',

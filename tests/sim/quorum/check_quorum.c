@@ -150,7 +150,7 @@ static void check_alarms(struct cn_untidy *u, const struct cn_detector *d)
 	bool has_one_quorum = u->sole_quorum ||
 			      (is_ordinary && !d->rule.may_split && u->option != CN_UNTIDY_DEVICE);
 
-	for (uint32_t i = 0; i < d->n && has_one_quorum; i++) {
+	for (uint32_t i = 0; i < d->n && has_one_quorum && !u->is_operated; i++) {
 		if (cn_rival_is_second_quorum(d, i)) {
 			cn_check_fail(&u->sim->check, "Q10", CN_TRACE_NONE,
 				"at %lu ms node %u takes node %u for a second quorum",
@@ -352,7 +352,7 @@ static void look(void *env, uint64_t step)
 	struct cn_untidy *u = env;
 	struct cn_sim *s = u->sim;
 
-	if (s->closing) {
+	if (s->closing || u->is_operated) {
 		return;
 	}
 	for (uint32_t i = 0; i < s->opt.n_nodes; i++) {

@@ -45,7 +45,7 @@ static void sample(void *env, uint64_t arg)
 	bool majority = false;
 	bool claimed = false;
 
-	if (u->sim->closing) {
+	if (u->sim->closing || u->is_operated) {
 		return;
 	}
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Which violations a sweep of sim_quorum excuses. This is sim_quorum itself, but the linker routes
- * two of its calls through this file, which plants a harm at the end of a run.
+ * three of its calls through this file, which plants a harm at the end of a run.
  */
 #include "tests/sim/quorum/untidy.h"
 #include "tests/sim/seeds.h"
@@ -28,8 +28,15 @@ static void (*plant)(struct cn_untidy *u, struct cn_untidy_node *sound);
 
 void __real_cn_untidy_run(struct cn_untidy *u, uint64_t seed);
 void __wrap_cn_untidy_run(struct cn_untidy *u, uint64_t seed);
+void __wrap_cn_operator_play(struct cn_untidy *u, uint64_t seed);
 int __real_cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program);
 int __wrap_cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program);
+
+/* The harms are planted among the run's first faults, so no operator may follow those. */
+void __wrap_cn_operator_play(struct cn_untidy *u, uint64_t seed)
+{
+	(void)u, (void)seed;
+}
 
 void __wrap_cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 {

@@ -40,14 +40,6 @@ static enum direction any_direction(struct cn_untidy *u)
 	return (enum direction)cn_rng_range(&u->rng, INBOUND, BOTH);
 }
 
-/** @return a time between these percentages of the time for which a silent node is kept. */
-static cn_ns tokens(struct cn_untidy *u, uint32_t min_pct, uint32_t max_pct)
-{
-	cn_ns percent = u->timeout / 100;
-
-	return cn_rng_range(&u->rng, min_pct * percent, max_pct * percent);
-}
-
 static void pass(struct cn_untidy *u, cn_ns time)
 {
 	cn_sim_until(u->sim, u->sim->now + time);
@@ -225,19 +217,24 @@ static void fail_node(struct cn_untidy *u, uint32_t idx)
 	}
 }
 
+void cn_untidy_draw_fault(struct cn_untidy *u)
+{
+	uint32_t idx = any_node(u);
+
+	if (cn_rng_chance(&u->rng, CN_PPM / 2)) {
+		fail_node(u, idx);
+	} else {
+		lose_on_path(u, idx, other_node(u, idx), any_direction(u), any_share(u),
+			tokens(u, 20, 800));
+	}
+}
+
 /* The scripts. */
 
 static void play_any(struct cn_untidy *u)
 {
 	for (uint32_t i = 0; i < 12; i++) {
-		uint32_t idx = any_node(u);
-
-		if (cn_rng_chance(&u->rng, CN_PPM / 2)) {
-			fail_node(u, idx);
-		} else {
-			lose_on_path(u, idx, other_node(u, idx), any_direction(u), any_share(u),
-				tokens(u, 20, 800));
-		}
+		cn_untidy_draw_fault(u);
 		pass(u, tokens(u, 5, cn_rng_chance(&u->rng, CN_PPM / 2) ? 100 : 400));
 	}
 }
@@ -430,7 +427,7 @@ static uint32_t draw_nodes(struct cn_untidy *u, uint64_t seed)
 	return (uint32_t)cn_rng_range(&u->rng, 3, cn_rng_chance(&u->rng, CN_PPM / 4) ? 7 : 5);
 }
 
-static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
+struct cn_vote_conf cn_untidy_conf(const struct cn_untidy *u, enum cn_untidy_option option)
 {
 	static const struct cn_vote_conf confs[CN_UNTIDY_OPTION_N] = {
 		[CN_UNTIDY_WAIT_FOR_ALL] = {.wait_for_all = true},
@@ -442,18 +439,27 @@ static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
 		[CN_UNTIDY_DOWNSCALE] = {.downscale = true, .tracking = true},
 		[CN_UNTIDY_DEVICE] = {.device_votes = 1},
 	};
+	struct cn_vote_conf conf = confs[option < CN_UNTIDY_OPTION_N ? option : CN_UNTIDY_MAJORITY];
+
+	conf.expected = conf.device_votes;
+	for (uint32_t i = 0; i < CN_VOTES_NODES_MAX; i++) {
+		conf.expected += u->votes.weight[i];
+	}
+	return conf;
+}
+
+static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
+{
 	struct cn_votes *v = &u->votes;
 
-	v->conf = confs[u->option < CN_UNTIDY_OPTION_N ? u->option : CN_UNTIDY_MAJORITY];
-	v->conf.expected = v->conf.device_votes;
 	v->last_man_window = 4 * o->silence;
 	for (uint32_t i = 0; i < o->n_nodes; i++) {
 		v->weight[i] =
 			u->option == CN_UNTIDY_WEIGHTS ? (uint32_t)cn_rng_range(&u->rng, 1, 3) : 1;
 		v->weight[i] =
 			u->option == CN_UNTIDY_HEAVY_FIRST && i == 0 ? o->n_nodes : v->weight[i];
-		v->conf.expected += v->weight[i];
 	}
+	v->conf = cn_untidy_conf(u, u->option);
 }
 
 static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_directed *directed,
@@ -510,6 +516,11 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_dir
 	}
 }
 
+cn_ns cn_untidy_longest_wait(const struct cn_untidy *u)
+{
+	return cn_ns_min(16 * u->sim->opt.silence, HOLD_DOWN_MAX) + 4 * u->sim->opt.patience;
+}
+
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 {
 	static void (*const plays[CN_UNTIDY_N])(struct cn_untidy *) = {
@@ -542,15 +553,18 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 	u->sim->max_events *= (u->timeout + o.silence - 1) / o.silence;
 	u->culprit = any_node(u);
 	u->begin = tokens(u, 100, 150);
-	u->whole_within = u->kind == CN_UNTIDY_OUTAGES
-				  ? 5 * o.interval
-				  : cn_ns_min(16 * o.silence, HOLD_DOWN_MAX) + 4 * o.patience;
+	u->whole_within = u->kind == CN_UNTIDY_OUTAGES ? 5 * o.interval : cn_untidy_longest_wait(u);
 	cn_check_quorum_begin(u);
 	for (uint32_t i = 0; i < o.n_nodes; i++) {
 		cn_node_start_at(u->sim->node[i], cn_rng_below(&u->rng, o.interval));
 	}
 	pass(u, u->begin);
 	(directed != NULL ? directed->play : plays[u->kind])(u);
-	cn_check_quorum_end(u);
+	if (u->is_operated) {
+		cn_operator_end(u);
+	} else {
+		cn_check_quorum_end(u);
+		cn_operator_play(u, seed);
+	}
 	cn_sim_check(u->sim);
 }

@@ -4,6 +4,7 @@
  * control threads and reboots, spaced by fractions of totem.token. The nodes run votequorum.
  *
  *   untidy.c           what a seed means, and the faults
+ *   operator.c         quorum that is forced by hand, and restarts with other files: Q12
  *   plays/             fixed sequences of faults
  *   check_fencing.c    safety: Q1
  *   check_quorum.c     availability: Q2 to Q11
@@ -30,6 +31,8 @@
  *   Q11 a crashed daemon that returns within Corosync's patience is in every ring of the others,
  *       and they take it in no sooner than Pacemaker could be back; after a later return, no
  *       sooner than Corosync's links could be up
+ *   Q12 whatever an operator has done to votes and files: once the network is sound, all nodes that
+ *       still run are in one ring, and stay in it
  *
  * No node can know which paths are sound while faults of several nodes overlap. In such random runs
  * the cases of Q2 and Q6 are counted, and their rate has a ceiling.
@@ -86,6 +89,10 @@ enum cn_untidy_option {
 	X(DISTANT, "runs with hops of a millisecond or more")                                      \
 	X(RATED, "runs with overlapping faults")                                                   \
 	X(SAMPLES, "their heartbeat intervals with a sound majority")                              \
+	X(OPERATED, "runs that go on with an operator")                                            \
+	X(FORCED, "quorums that were forced by hand")                                              \
+	X(OTHER_FILE, "restarts with another file")                                                \
+	X(OUTDATED, "daemons that left for their config_version")                                  \
 	X(LARGE, "runs with more than 32 nodes")                                                   \
 	X(STALLED, "overlapping faults: intervals without a quorate ring beside a sound majority") \
 	X(BLACKOUTS, "overlapping faults: runs in which all lost quorum beside a sound majority")  \
@@ -129,9 +136,13 @@ struct cn_untidy_node {
 	cn_ns wronged_at;    /**< it lost a quorum that a sound set would have had; 0: no */
 	cn_ns rejoined_at;   /**< it gained quorum in the whole ring, when no fault was left */
 	cn_ns returns_at;    /**< its daemon has crashed, and starts then; 0 once it has rejoined */
+	uint32_t has_met;    /**< the last of its daemons that has had a ring with others */
 	uint32_t changes;    /**< of its ring since the first fault */
 	cn_ns ringless_for;  /**< time without a ring since the first fault */
 };
+
+/** Most files of a run. */
+#define CN_UNTIDY_FILES_MAX 8u
 
 struct cn_untidy {
 	struct cn_sim *sim;
@@ -145,6 +156,7 @@ struct cn_untidy {
 	uint64_t misjudged; /**< the same for nodes left out for a culprit that looked sound */
 	uint32_t n_flaps;   /**< of the culprit, in a run with a lasting fault */
 	bool directed;
+	bool is_operated;     /**< an operator has begun, so only Q12 and `keepers` apply */
 	bool sole_quorum;     /**< disjoint rings must not both report it, however briefly */
 	bool blackout;        /**< all nodes have been without quorum beside a sound majority */
 	uint64_t last_quorum; /**< members of the last view with quorum */
@@ -160,6 +172,8 @@ struct cn_untidy {
 	cn_ns filtered_until[CN_VOTES_NODES_MAX][CN_VOTES_NODES_MAX][CN_FILTER_N];
 	uint64_t *marks; /**< [CN_SEEN_N] */
 	struct cn_votes votes;
+	uint32_t n_files;
+	struct cn_votes_file file[CN_UNTIDY_FILES_MAX]; /**< [n_files] the oldest first */
 	struct cn_knet_net_conf knet; /**< used by the runs that have knet below Totem */
 };
 
@@ -173,8 +187,25 @@ static inline uint64_t all_nodes(const struct cn_untidy *u)
 	return (1ul << u->sim->opt.n_nodes) - 1;
 }
 
+/** @return a time between these percentages of the time for which a silent node is kept. */
+static inline cn_ns tokens(struct cn_untidy *u, uint32_t min_pct, uint32_t max_pct)
+{
+	cn_ns percent = u->timeout / 100;
+
+	return cn_rng_range(&u->rng, min_pct * percent, max_pct * percent);
+}
+
 /** Draws a run and plays it. The result is in u->sim->check. u: zeroed but for `marks` */
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed);
+
+/** @return the quorum section that has this option, for the nodes and weights of the run. */
+struct cn_vote_conf cn_untidy_conf(const struct cn_untidy *u, enum cn_untidy_option option);
+
+/** @return the time within which the ring is whole after any faults. */
+cn_ns cn_untidy_longest_wait(const struct cn_untidy *u);
+
+/** Begins a fault of any kind, on any node or path. */
+void cn_untidy_draw_fault(struct cn_untidy *u);
 
 /* Faults. Each begins now, and ends after `length`. Nodes are given by index. */
 
@@ -204,6 +235,23 @@ void cn_untidy_stop(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon of a patient ring is killed, and returns within the patience. Q11 applies.
  * is_reported: its watcher survives */
 void cn_untidy_restart(struct cn_untidy *u, uint32_t idx, cn_ns length, bool is_reported);
+
+/** From now on votes and files may be changed, which voids the premises of Q1 to Q11. */
+void cn_operator_begin(struct cn_untidy *u);
+
+/** Writes a newer file, which no node has yet. */
+const struct cn_votes_file *cn_operator_write(struct cn_untidy *u, const struct cn_vote_conf *conf);
+
+/** Stops the daemon, and starts it with this file after `length`. */
+void cn_operator_restart(
+	struct cn_untidy *u, uint32_t idx, const struct cn_votes_file *file, cn_ns length);
+
+/** Q12: runs until the faults have ended, and the ring is whole or should be. */
+void cn_operator_end(struct cn_untidy *u);
+
+/** Goes on, in half of the runs, with an operator amid new faults. It draws from its own stream,
+ * after all other verdicts, so it changes nothing of what a seed has meant until then. */
+void cn_operator_play(struct cn_untidy *u, uint64_t seed);
 
 /** Watches the run from now on, for Q1 to Q11. */
 void cn_check_quorum_begin(struct cn_untidy *u);

@@ -12,10 +12,12 @@
 void cn_votes_start(struct cn_votes *v, const struct cn_node *n)
 {
 	struct cn_voter *voter = &v->voter[n->idx];
-	struct cn_vote_conf conf = v->conf;
+	const struct cn_votes_file *file = v->file[n->idx];
+	struct cn_vote_conf conf = file != NULL ? file->conf : v->conf;
 
 	cn_assert(n->idx < CN_VOTES_NODES_MAX);
 	*voter = (struct cn_voter){.syncing = true, .started_at = n->sim->now};
+	voter->version = file != NULL ? file->version : 0;
 	conf.votes = v->weight[n->idx];
 	cn_vote_init(&voter->vote, n->id, &conf, 0);
 }
@@ -27,7 +29,7 @@ static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 	struct cn_channel_item it = {.kind = CN_CMD_QUORATE,
 		.quorum_rule = {.ring_seq = (uint32_t)voter->ring_seq,
 			.needed = outlook.needed,
-			.own_votes = voter->vote.conf.votes,
+			.own_votes = cn_vote_self(&voter->vote)->votes,
 			.device_votes = voter->vote.device,
 			.tie_node = outlook.tie_node,
 			.wait_for_all = outlook.wait_for_all,
@@ -102,6 +104,7 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 		uint32_t idx = view->id[(i + first) % view->n] - 1;
 
 		cn_vote_hear(&voter->vote, &v->voter[idx].report);
+		cn_vote_hear_device(&voter->vote, idx + 1, v->voter[idx].vote.device);
 		voter->members |= 1ul << idx;
 	}
 	cn_vote_activate(&voter->vote);
@@ -126,6 +129,65 @@ void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, bool suspende
 	if (cn_voter_claims(voter) != claimed) {
 		v->suspended(v->env, n->idx);
 	}
+}
+
+/** Would a message of this node reach all members in their present view? */
+static bool is_ring_steady(const struct cn_votes *v, const struct cn_node *n)
+{
+	const struct cn_voter *own = &v->voter[n->idx];
+	bool steady = n->up && !own->syncing;
+
+	for (uint64_t left = own->members; left != 0; left &= left - 1) {
+		uint32_t i = (uint32_t)__builtin_ctzl(left);
+
+		steady &= cn_node_runs(n->sim->node[i]) && !v->voter[i].syncing &&
+			  cn_ring_id_equal(&v->voter[i].forming, &own->forming);
+	}
+	return steady;
+}
+
+/** Gives every member the expected votes, or if those are 0, the votes of the node. */
+static void reconfigure(
+	struct cn_votes *v, const struct cn_node *n, uint32_t expected, uint32_t votes)
+{
+	for (uint64_t left = v->voter[n->idx].members; left != 0; left &= left - 1) {
+		struct cn_node *member = n->sim->node[__builtin_ctzl(left)];
+		struct cn_voter *voter = &v->voter[member->idx];
+
+		if (expected != 0) {
+			cn_vote_set_expected(&voter->vote, expected);
+		} else {
+			cn_vote_set_votes(&voter->vote, n->id, votes);
+		}
+		voter->quorate = voter->vote.quorate;
+		cn_trace_note(&n->sim->trace, member->proc, "is told by hand: %s %u; has %s",
+			expected != 0 ? "expected votes" : "votes",
+			expected != 0 ? expected : votes, voter->quorate ? "quorum" : "no quorum");
+		tell_detector(voter, member);
+		cn_node_wake(member, CN_PLANE_DATA);
+	}
+}
+
+bool cn_votes_set_expected(struct cn_votes *v, const struct cn_node *n, uint32_t expected)
+{
+	bool works = is_ring_steady(v, n) && cn_vote_may_expect(&v->voter[n->idx].vote, expected);
+
+	cn_assert(expected != 0);
+	if (works) {
+		reconfigure(v, n, expected, 0);
+	}
+	return works;
+}
+
+bool cn_votes_set_votes(struct cn_votes *v, const struct cn_node *n, uint32_t votes)
+{
+	bool works =
+		is_ring_steady(v, n) && cn_vote_may_weigh(&v->voter[n->idx].vote, n->id, votes);
+
+	if (works) {
+		reconfigure(v, n, 0, votes);
+	}
+	return works;
 }
 
 uint32_t cn_votes_of(const struct cn_votes *v, uint64_t set)

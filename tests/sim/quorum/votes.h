@@ -15,11 +15,18 @@
 
 struct cn_node;
 
+/** The quorum section of a configuration file. */
+struct cn_votes_file {
+	struct cn_vote_conf conf; /**< but for `votes` */
+	uint32_t version;         /**< config_version; 0: none */
+};
+
 /** The votequorum of one node. */
 struct cn_voter {
 	struct cn_vote vote;
 	struct cn_vote settled;         /**< `vote` before the last view */
 	struct cn_vote_info report;     /**< what the node tells the members of its newest ring */
+	uint32_t version;               /**< of the file that its daemon has started with */
 	struct cn_ring_id forming;      /**< the newest ring */
 	bool syncing;                   /**< that ring's view is not in effect yet */
 	cn_ns last_man_at;              /**< the window of last_man_standing ends; 0: none runs */
@@ -38,6 +45,8 @@ static inline bool cn_voter_claims(const struct cn_voter *v)
 
 struct cn_votes {
 	struct cn_vote_conf conf; /**< but for `votes` */
+	const struct cn_votes_file
+		*file[CN_VOTES_NODES_MAX]; /**< for the next start; NULL: `conf` */
 	uint32_t weight[CN_VOTES_NODES_MAX];
 	cn_ns last_man_window;
 	uint32_t first_report; /**< place in the view, modulo its size; 0: each ring has another */
@@ -61,6 +70,12 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
 
 /** The node's control thread has a new proposal. */
 void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, bool suspended);
+
+/** corosync-quorumtool -e on this node. @return false if it refuses, or the ring is changing */
+bool cn_votes_set_expected(struct cn_votes *v, const struct cn_node *n, uint32_t expected);
+
+/** corosync-quorumtool -v on this node, for its own votes. @return as above */
+bool cn_votes_set_votes(struct cn_votes *v, const struct cn_node *n, uint32_t votes);
 
 /** @return true if a node in the state `from` would have quorum in a view of `members`. */
 bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members);

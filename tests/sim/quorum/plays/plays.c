@@ -13,7 +13,7 @@
 
 static const struct cn_plays *const files[] = {&cn_plays_of_leases, &cn_plays_of_outsiders,
 	&cn_plays_of_choice, &cn_plays_of_membership, &cn_plays_of_patience, &cn_plays_of_rivals,
-	&cn_plays_of_restarts};
+	&cn_plays_of_restarts, &cn_plays_of_operators};
 
 uint64_t cn_directed_seeds(void)
 {

@@ -28,7 +28,8 @@ struct cn_plays {
 };
 
 extern const struct cn_plays cn_plays_of_leases, cn_plays_of_outsiders, cn_plays_of_choice,
-	cn_plays_of_membership, cn_plays_of_patience, cn_plays_of_rivals, cn_plays_of_restarts;
+	cn_plays_of_membership, cn_plays_of_patience, cn_plays_of_rivals, cn_plays_of_restarts,
+	cn_plays_of_operators;
 
 /** @return how many seeds, from 1 on, are directed plays. */
 uint64_t cn_directed_seeds(void);

@@ -21,14 +21,14 @@ coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose_file.c', 'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
   'diagnose/diagnose_watchers.c',
   'diagnose/diagnose_replicas.c', 'groups/activity.c', 'groups/replica_output.c',
-  'groups/stop_check.c', 'groups/logic_output.c',
+  'groups/next_ring.c', 'groups/stop_check.c', 'groups/logic_output.c',
   'diagnose/findings.c', 'status/fold.c', 'status/gcm_output.c', 'status/json.c',
   'status/links_output.c',
   'status/matrix_output.c',
   'status/status_json.c', 'status/status_metrics.c', 'status/status_text.c',
-  dependencies: [dep_config, dep_jansson, dep_status])
+  dependencies: [dep_config, dep_detector, dep_jansson, dep_status])
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
-  dependencies: [dep_config, dep_jansson, dep_status])
+  dependencies: [dep_config, dep_detector, dep_jansson, dep_status])
 
 subdir('replica')
 subdir('serve')

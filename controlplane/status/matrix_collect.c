@@ -125,6 +125,7 @@ static void follow_nodes(struct cn_matrix_history *h, const struct cn_snapshot *
 		h->n = snap->n;
 		memset(h->differs_at, 0, h->n * sizeof h->differs_at[0]);
 		memset(h->broken_at, 0, (size_t)h->n * h->n * sizeof h->broken_at[0]);
+		memset(h->silent_at, 0, (size_t)h->n * h->n * sizeof h->silent_at[0]);
 		memset(h->poor_at, 0, (size_t)h->n * h->n * sizeof h->poor_at[0]);
 	}
 }
@@ -199,6 +200,10 @@ static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *
 		.paused_ms = heard ? node->head.paused_ms : 0,
 		.outranks = heard && outranks(snap, idx),
 		.flags = quorum_flags(snap, idx)};
+	if ((node->head.flags & CN_HEARTBEAT_TIE_BREAKER) != 0 &&
+		cn_ring_id_equal(&node->head.ring, &snap->node[snap->me].head.ring)) {
+		ret->flags |= CN_STATUS_PEER_TIE_BREAKER;
+	}
 	if (node->held_until > snap->at) {
 		ret->held_s = (uint32_t)((node->held_until - snap->at - 1) / CN_SEC(1) + 1);
 	}
@@ -251,6 +256,33 @@ static uint8_t flags_of(const struct cn_path *p)
 	return flags;
 }
 
+/**
+ * A receiver says that it hears a member until the patience ends, but at once that its heartbeat is
+ * overdue. That is no evidence if the sender has another interval, or if the intervals are so short
+ * that a busy host misses them. The patience is then short too.
+ *
+ * @param since updated: from when each snapshot has shown the path so
+ */
+static bool is_path_silent(
+	const struct cn_snapshot *snap, uint32_t receiver, uint32_t sender, cn_ns *since)
+{
+	const uint8_t said = cn_snapshot_path(snap, receiver, sender)->flags;
+	const struct cn_snapshot_node *to = &snap->node[receiver];
+	const struct cn_snapshot_node *from = &snap->node[sender];
+	bool is_known = receiver != sender && to->state == CN_NODE_HEARD &&
+			to->unheard_ns < SILENT_AFTER &&
+			(from->state == CN_NODE_HEARD || from->state == CN_NODE_SILENT);
+	bool is_overdue =
+		(said & CN_PATH_OVERDUE) != 0 && snap->silence_ns > SILENT_AFTER &&
+		(differences(snap, receiver, sender) & (GROUP(TOKEN) | GROUP(TIMERS))) == 0;
+	bool seen = is_known && (is_overdue || (said & CN_PATH_HEARD) == 0);
+
+	if (!seen || *since == 0) {
+		*since = seen ? snap->at : 0;
+	}
+	return seen && (receiver == snap->me || snap->at >= *since + SILENT_AFTER);
+}
+
 /** Fills the paths from one sender. @param headers what a payload lacks of an IP packet [bytes] */
 static void collect_paths(struct cn_matrix_history *h, const struct cn_snapshot *snap,
 	uint32_t sender, uint32_t witness, uint32_t headers, struct cn_status *s)
@@ -263,6 +295,9 @@ static void collect_paths(struct cn_matrix_history *h, const struct cn_snapshot 
 		struct cn_status_path *p = &s->path[i * snap->n + sender];
 
 		*p = (struct cn_status_path){.flags = flags_of(said), .rtt_us = said->rtt_us};
+		if (is_path_silent(snap, i, sender, &h->silent_at[i * snap->n + sender])) {
+			p->flags |= CN_STATUS_PATH_SILENT;
+		}
 		if (payload != 0 && (said->flags & CN_PATH_HEARD) != 0) {
 			p->mtu = (uint16_t)CN_MIN(payload + headers, UINT16_MAX);
 			p->fault = CN_STATUS_FAULT_MTU;

@@ -38,17 +38,19 @@ struct cn_status_peer {
 enum cn_status_peer_flag {
 	CN_STATUS_PEER_RIVAL = 0x1, /**< it reports quorum in another ring than ours */
 	/* Release 0.5.0 uses 0x2. */
-	CN_STATUS_PEER_YIELDS = 0x4,        /**< local node: its quorum is suspended for a rival */
-	CN_STATUS_PEER_OTHER_PATIENCE = 0x8 /**< its totem.patience lastingly differs */
+	CN_STATUS_PEER_YIELDS = 0x4,         /**< local node: its quorum is suspended for a rival */
+	CN_STATUS_PEER_OTHER_PATIENCE = 0x8, /**< its totem.patience lastingly differs */
+	CN_STATUS_PEER_TIE_BREAKER = 0x10 /**< a member; of two equal sets, the one with it wins */
 };
 
 /** What the receiver of a path says of its sender. */
 enum cn_status_path_flag {
-	CN_STATUS_PATH_UNICAST = 0x1,     /**< unicast packets arrive */
-	CN_STATUS_PATH_HEARD = 0x2,       /**< so does multicast, if the transport needs it */
-	CN_STATUS_PATH_CHOSEN = 0x4,      /**< it is in the ring that the receiver wants */
-	CN_STATUS_PATH_HELD = 0x8,        /**< it has to wait, because it was lost lately */
-	CN_STATUS_PATH_OTHER_NODES = 0x10 /**< it has another node list */
+	CN_STATUS_PATH_UNICAST = 0x1,      /**< unicast packets arrive */
+	CN_STATUS_PATH_HEARD = 0x2,        /**< so does multicast, if the transport needs it */
+	CN_STATUS_PATH_CHOSEN = 0x4,       /**< it is in the ring that the receiver wants */
+	CN_STATUS_PATH_HELD = 0x8,         /**< it has to wait, because it was lost lately */
+	CN_STATUS_PATH_OTHER_NODES = 0x10, /**< it has another node list */
+	CN_STATUS_PATH_SILENT = 0x20       /**< no heartbeat for seconds, even if still HEARD */
 };
 
 /** What is lastingly wrong with a path whose ends both run, and whose settings are not at fault. */

@@ -134,13 +134,13 @@ static bool watch(uint64_t *ret_since, FILE *out)
 	return false;
 }
 
-/** Adds up the votes that the cluster would lose. */
+/** Reads the votes of each member, and of the device. */
 static bool count_votes(struct cn_stop_question *q, FILE *out)
 {
 	votequorum_handle_t handle;
 	cs_error_t err;
 
-	q->votes = 0;
+	memset(q->votes, 0, sizeof q->votes);
 	if (status.quorum != CN_STATUS_QUORUM_YES) {
 		return true;
 	}
@@ -149,11 +149,9 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 		for (uint32_t i = 0; i < status.members.n && err == CS_OK; i++) {
 			struct votequorum_info info = {0};
 
-			if (cn_stop_check_loses(&status, q, status.members.id[i])) {
-				err = votequorum_getinfo(handle, status.members.id[i], &info);
-				q->votes += info.node_votes;
-				q->device_votes = info.qdevice_votes;
-			}
+			err = votequorum_getinfo(handle, status.members.id[i], &info);
+			q->votes[i] = info.node_votes;
+			q->device_votes = info.qdevice_votes;
 		}
 		(void)votequorum_finalize(handle); /* the answer is there */
 	}
@@ -161,6 +159,18 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 		(void)fprintf(out, "The nodes' votes cannot be read: %s.\n", cs_strerror(err));
 	}
 	return err == CS_OK;
+}
+
+/** A patient ring keeps a member whose path to this node alone is broken. If the same ring still
+ * delivers messages, that member has not failed. */
+static bool passes_silent_members(void)
+{
+	static struct cn_status later;
+	char errbuf[256];
+
+	return status.silent.n != 0 && status.crashed.n == 0 && cn_ring_probe(WATCH) == CS_OK &&
+	       cn_pages_fetch_status(&later, errbuf, sizeof errbuf) == 0 &&
+	       later.change.at_ns == status.change.at_ns;
 }
 
 /** A member without heartbeats may have failed, although the status still counts it. */
@@ -196,6 +206,7 @@ static bool attempt(
 		return false;
 	}
 	if (watch(&q->since_ns, out) && count_votes(q, out)) {
+		q->ring_runs = passes_silent_members();
 		*ret = cn_stop_check(&status, q, out);
 	}
 	if (*ret == CN_STOP_YES && !status.watches_all) {

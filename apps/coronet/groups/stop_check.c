@@ -3,13 +3,18 @@
 #include "apps/coronet/groups/stop_check.h"
 
 #include "apps/coronet/groups/logic_output.h"
+#include "apps/coronet/groups/next_ring.h"
 #include "apps/coronet/groups/replica_output.h"
 #include "controlplane/engines/quorum_device.h"
 #include "rings/base/ids.h"
 
-bool cn_stop_check_loses(const struct cn_status *s, const struct cn_stop_question *q, uint32_t id)
+static void add_nodes(struct cn_status_ids *to, const struct cn_status_ids *more)
 {
-	return cn_ids_has(q->nodes.id, q->nodes.n, id) || cn_ids_has(s->silent.id, s->silent.n, id);
+	for (uint32_t i = 0; i < more->n && to->n < CN_NODES_MAX; i++) {
+		if (!cn_ids_has(to->id, to->n, more->id[i])) {
+			to->id[to->n++] = more->id[i];
+		}
+	}
 }
 
 /** Each node counts the device's votes only if its own corosync-qdevice casts them. */
@@ -24,15 +29,18 @@ static bool stays_without_device(const struct cn_status *s, const struct cn_stop
 }
 
 /** Options that lower the quorum later, or break a tie, are not relied on. */
-static enum cn_stop_answer check_quorum(
-	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
+static enum cn_stop_answer check_quorum(const struct cn_status *s, const struct cn_stop_question *q,
+	const struct cn_status_ids *gone, FILE *out)
 {
-	uint32_t lost = q->votes + (stays_without_device(s, q) ? q->device_votes : 0);
-	uint32_t left = s->votes - CN_MIN(lost, s->votes);
+	uint32_t left =
+		s->votes - CN_MIN(stays_without_device(s, q) ? q->device_votes : 0, s->votes);
 	uint32_t n_staying = 0;
 
 	for (uint32_t i = 0; i < s->members.n; i++) {
-		n_staying += !cn_stop_check_loses(s, q, s->members.id[i]);
+		bool is_gone = cn_ids_has(gone->id, gone->n, s->members.id[i]);
+
+		left -= is_gone ? CN_MIN(q->votes[i], left) : 0;
+		n_staying += !is_gone;
 	}
 	if (s->quorum == CN_STATUS_QUORUM_NO) {
 		(void)fputs("This node has no quorum, and cannot see the whole cluster.\n", out);
@@ -162,16 +170,27 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 enum cn_stop_answer cn_stop_check(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
 {
-	enum cn_stop_answer answer = check_quorum(s, q, out);
+	struct cn_stop_question after = *q; /* as if those that are left out stopped too */
+	struct cn_status_ids gone = q->nodes;
+	struct cn_status_ids left_out;
+	enum cn_stop_answer answer;
 
-	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n; id++) {
+	if (!q->ring_runs) {
+		add_nodes(&gone, &s->silent);
+	}
+	left_out = cn_next_ring_left_out(s, q->votes, &gone, out);
+	add_nodes(&gone, &left_out);
+	add_nodes(&after.nodes, &left_out);
+	answer = check_quorum(s, &after, &gone, out);
+	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n && !q->ring_runs;
+		id++) {
 		(void)fprintf(out, "Node %u is not counted: %s.\n", *id,
 			cn_ids_has(s->crashed.id, s->crashed.n, *id)
 				? "its daemon crashed or was killed"
 				: "no heartbeat comes from it");
 	}
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
-		enum cn_stop_answer of_group = check_group(s, &g, q, out);
+		enum cn_stop_answer of_group = check_group(s, &g, &after, out);
 
 		answer = CN_MAX(answer, of_group);
 	}

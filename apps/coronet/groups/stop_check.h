@@ -11,17 +11,16 @@
 enum cn_stop_answer { CN_STOP_YES, CN_STOP_UNKNOWN, CN_STOP_NO };
 
 struct cn_stop_question {
-	struct cn_status_ids nodes; /**< to be stopped */
-	uint32_t votes;             /**< of the members that are to be stopped, or silent */
-	uint32_t device_votes;      /**< of the quorum device, where it votes */
+	struct cn_status_ids nodes;   /**< to be stopped */
+	uint32_t votes[CN_NODES_MAX]; /**< of each member, as in the status; all 0 without quorum */
+	uint32_t device_votes;        /**< of the quorum device, where it votes */
 	uint64_t since_ns; /**< earlier reports do not count: their replicas may hang by now */
+	bool ring_runs;    /**< messages still pass every member, so a silent one has not failed */
 };
 
-/** @return true if a member is to be stopped, or may have failed already @role any */
-bool cn_stop_check_loses(const struct cn_status *s, const struct cn_stop_question *q, uint32_t id);
-
 /**
- * Tells whether the ring keeps quorum, and every group its majority, without the nodes.
+ * Tells whether the ring keeps quorum, and every group its majority, without the nodes and the
+ * members that the next ring would leave out.
  *
  * @param s   valid, and of a ring that has been synchronised since q->since_ns
  * @param out gets a line for each objection, and for each doubt that blocks nothing

@@ -12,6 +12,8 @@ foreach name : ['diagnose', 'replica_status', 'status_output']
 endforeach
 test('apps_diagnose_matrix', executable('test_diagnose_matrix', 'test_diagnose_matrix.c',
   dependencies: [dep_unit, dep_coronet_status, dep_status_collect]), suite: 'unit')
+test('apps_next_ring', executable('test_next_ring', 'test_next_ring.c',
+  dependencies: [dep_unit, dep_coronet_status, dep_status_collect]), suite: 'unit')
 test('apps_fold', executable('test_fold', 'test_fold.c', coronet_pages, coronet_render,
   coronet_top_members, dependencies: [dep_unit, dep_coronet_serve]),
   suite: 'unit')

@@ -49,7 +49,7 @@ static int begin(void **state)
 static enum cn_stop_answer may_stop(void)
 {
 	struct cn_stop_question q = {.nodes = {.n = 1, .id = {1}},
-		.votes = 1,
+		.votes = {1, 1, 1},
 		.device_votes = 1,
 		.since_ns = s.written_ns - CN_SEC(2)};
 	FILE *out = capture();

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`coronet ok-to-stop` beside paths that a running ring does without, but the next one would need.
+Where the patience is short enough, a stop follows its yes, and the others must keep quorum."""
+
+import argparse
+import time
+
+import harness  # noqa: F401
+import findings
+import vsrun
+from checks import expect, subject_is_a_pause
+from clusterconf import Knet
+from failover_run import Watched
+
+# Of four nodes, the patience is 5.1 s with the first, and outlasts each part with the second.
+BRIEF = {"token": 1000, "patience": "corosync"}
+LONG = {"token": 40000, "patience": "corosync"}
+SAFE, UNSAFE = 0, 1
+LEAVES_3 = "The next ring would leave node 3 out: it does not hear node"
+
+
+def answers(run: Watched, at: int, node: int, status: int, text: str = "") -> None:
+    done = run.cluster.run(at, [f"{run.build}/apps/coronet/coronet", "ok-to-stop", str(node)],
+                           check=False)
+    expect(done.returncode == status and text in done.stdout,
+           f"node {at} says of node {node}: {done.returncode}, {done.stdout}{done.stderr}")
+
+
+def break_path(run: Watched) -> None:
+    run.cluster.cut(1, 3)
+    run.cluster.cut(3, 1)
+
+
+def stop(run: Watched, node: int, rest: list[int]) -> None:
+    run.cluster.stop(node)
+    run.has_quorum(rest)
+    run.expect_quorum_kept(rest)
+
+
+def lasting_path(args: argparse.Namespace, transport: str | Knet) -> None:
+    """Nodes 1 and 3 of four have lost each other for longer than the patience."""
+    with Watched(args, BRIEF, nodes=4, transport=transport) as run:
+        run.start()
+        break_path(run)
+        findings.finds(run, 4, "link", r"\b1\b.*\b3\b")
+        answers(run, 4, 4, UNSAFE, f"{LEAVES_3} 1, and it is not heard by node 1.")
+        answers(run, 1, 4, UNSAFE, "not heard by node 1.")
+        answers(run, 1, 1, SAFE)
+        stop(run, 1, [2, 3, 4])
+
+
+def new_path(args: argparse.Namespace, transport: str | Knet) -> None:
+    """The same within the patience, in which every node still says that it hears all."""
+    with Watched(args, LONG, nodes=4, transport=transport) as run:
+        run.start()
+        answers(run, 4, 4, SAFE)
+        break_path(run)
+        time.sleep(1)
+        answers(run, 4, 4, UNSAFE, f"{LEAVES_3} 1, and it is not heard by node 1.")
+        answers(run, 4, 3, SAFE)
+
+
+def own_path(args: argparse.Namespace) -> None:
+    """To node 3, node 1 looks like a host that has failed. But the ring still delivers messages."""
+    subject_is_a_pause("the time that a message takes")
+    with Watched(args, {"patience": "corosync"}, nodes=4) as run:
+        run.start()
+        break_path(run)
+        answers(run, 3, 3, SAFE)
+        stop(run, 3, [1, 2, 4])
+
+
+def deaf_member(args: argparse.Namespace, transport: str | Knet) -> None:
+    """The others still hear node 3. Once it hears again, any node may stop."""
+    with Watched(args, LONG, transport=transport) as run:
+        run.start()
+        run.cluster.deaf(3)
+        time.sleep(1)
+        answers(run, 1, 1, UNSAFE, f"{LEAVES_3} 2.")
+        answers(run, 1, 3, SAFE)
+        run.cluster.deaf(3, False)
+        answers(run, 1, 1, SAFE)
+
+
+def votes_to_spare(args: argparse.Namespace) -> None:
+    """Three of five remain, and they are those that the command has foreseen."""
+    with Watched(args, BRIEF, nodes=5) as run:
+        run.start()
+        break_path(run)
+        findings.finds(run, 4, "link", r"\b1\b.*\b3\b")
+        answers(run, 4, 4, SAFE, f"{LEAVES_3} 1")
+        stop(run, 4, [1, 2, 5])
+
+
+def other_timers(args: argparse.Namespace) -> None:
+    """Node 3 beats faster, so to it most heartbeats of the others look overdue."""
+    with Watched(args, LONG) as run:
+        text = run.cluster.conf(run.cluster.nodes[3])
+        run.cluster.set_conf(3, text.replace("token: 40000", "token: 600"))
+        run.start()
+        for node in (1, 2):
+            answers(run, node, node, SAFE)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [
+        *findings.over_each_transport(lasting_path, new_path, deaf_member),
+        ("own path", own_path), ("votes to spare", votes_to_spare), ("other timers", other_timers)])

@@ -7,18 +7,9 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <poll.h>
 
 /** Records of one request that are open at a time; together they fill the replica's window. */
 #define PIECES_MAX 16u
-/** The range of one record without data, and the least of one step of an erase [bytes]. */
-#define ERASE_PIECE_MAX (UINT64_C(16) << 20)
-#define ERASE_STEP_MIN  (UINT64_C(1) << 20)
-/** A step of an erase that holds the volume for so long is slow [ms]. */
-#define ERASE_STEP_MS 20u
-/** A slow step is followed by a pause of this fraction of its time. Another request needs several
- * round trips between the nodes, and each would otherwise wait for a step. */
-#define ERASE_PAUSE_SHARE 4u
 /** Runs of holes and data in one answer; the client asks again for the rest. */
 #define RUNS_MAX 512u
 /*
@@ -157,7 +148,7 @@ static int take_disk(struct request *request)
 }
 
 /** A writer's previous connection may have left writes behind on this node. A read-only client,
- * such as a health probe, fences nobody, and must not wait for the end of a long trim. */
+ * such as a health probe, fences nobody, and must not wait for the end of a long write. */
 static bool has_earlier_writes(const struct cn_connection *client)
 {
 	return !client->is_read_only && !TAILQ_EMPTY(&open_writes) &&
@@ -284,7 +275,7 @@ void cn_connection_close(struct cn_connection *client)
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 }
 
-/** Takes the next record off the front of a range. */
+/** Takes the next record off the front of a range. An erase is one, so no fence can split it. */
 static struct cn_record take_piece(const struct cn_connection *client, struct cn_record *range)
 {
 	static uint8_t zeros[CN_NBD_DATA_MAX];
@@ -295,10 +286,7 @@ static struct cn_record take_piece(const struct cn_connection *client, struct cn
 		piece.kind = CN_RECORD_WRITE;
 		piece.data = zeros;
 	}
-	if (piece.data == NULL) {
-		piece.len =
-			cn_disk_part_len(piece.offset, piece.offset + piece.len, ERASE_PIECE_MAX);
-	} else if (piece.len > CN_NBD_DATA_MAX) {
+	if (piece.data != NULL && piece.len > CN_NBD_DATA_MAX) {
 		/* A page that is cut in two would have to be read, and may be unreadable. */
 		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_VOLUME_BLOCK_LEN;
 	}
@@ -332,54 +320,6 @@ static int commit(struct request *request, struct cn_record range)
 	return rc;
 }
 
-static void pause_unlocked(uint64_t ms)
-{
-	pthread_mutex_unlock(&cn_nbd_server.lock);
-	(void)poll(NULL, 0, (int)ms); /* a shorter pause does no harm */
-	pthread_mutex_lock(&cn_nbd_server.lock);
-}
-
-/** Where zeros are written, a step through empty space is fast, and says nothing of the next. So
- * such a step takes no more than the least length behind a leading hole. */
-static uint64_t step_len(uint64_t offset, uint64_t end, uint64_t unit)
-{
-	end = offset + cn_disk_part_len(offset, end, unit);
-	if (cn_volume_erases_by_writing()) {
-		const uint64_t data = cn_volume_next_data(offset, end);
-
-		end = data + cn_disk_part_len(data, end, ERASE_STEP_MIN);
-	}
-	return end - offset;
-}
-
-/**
- * Commits a range without data in steps, between which other requests go on. A medium that has to
- * write the zeros would otherwise hold up every node for seconds. Steps grow while erasing is fast,
- * so that a trim of terabytes does not take a commit for each MiB.
- */
-static int commit_erase(struct request *request, struct cn_record step)
-{
-	const uint64_t end = step.offset + step.len;
-	uint64_t unit = ERASE_STEP_MIN;
-	int rc = 0;
-
-	for (; rc == 0 && step.offset < end; step.offset += step.len) {
-		const uint64_t before_ms = cn_nbd_server.erase_ms;
-		uint64_t took_ms;
-
-		step.len = step_len(step.offset, end, unit);
-		rc = commit(request, step);
-		took_ms = cn_nbd_server.erase_ms - before_ms;
-		if (took_ms >= ERASE_STEP_MS && step.offset + step.len < end) {
-			unit = ERASE_STEP_MIN;
-			pause_unlocked(took_ms / ERASE_PAUSE_SHARE);
-		} else if (step.len == unit) {
-			unit = cn_disk_min(2 * unit, PIECES_MAX * ERASE_PIECE_MAX);
-		}
-	}
-	return rc;
-}
-
 int cn_connection_write(struct cn_connection *client, struct cn_record range)
 {
 	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
@@ -397,11 +337,11 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 	request.ticket = ++n_tickets;
 	TAILQ_INSERT_TAIL(&open_writes, &request, link);
 	rc = admit(&request, true);
-	if (rc == 0) {
-		rc = range.data != NULL ? commit(&request, range) : commit_erase(&request, range);
-	}
+	rc = rc != 0 ? rc : commit(&request, range);
 	TAILQ_REMOVE(&open_writes, &request, link);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
+	/* The reply waits for this node's medium, so that a client cannot run far ahead of it. */
+	cn_volume_finish_erases(range.offset, range.len);
 	return rc;
 }
 

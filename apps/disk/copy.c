@@ -412,6 +412,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 	if (cn_copy.is_clipped || cn_copy_is_in_doubt()) {
 		return false;
 	}
+	cn_volume_finish_erases(offset, len);
 	stored = cn_volume_read_medium(len, offset);
 	if (stored == NULL) {
 		nbdkit_error("%s: the check cannot read MiB %" PRIu64

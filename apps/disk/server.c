@@ -66,7 +66,6 @@ static struct coronet_replica_status checked_status(void)
 static void apply(void *context, const struct coronet_write *write)
 {
 	struct cn_submission *oldest = TAILQ_FIRST(&submissions);
-	const uint64_t began_ms = cn_disk_now_ms();
 	enum cn_record_verdict verdict;
 
 	(void)context;
@@ -74,9 +73,6 @@ static void apply(void *context, const struct coronet_write *write)
 		cn_volume_refuse_image();
 	}
 	verdict = cn_copy_apply(write);
-	if (write->len <= CN_RECORD_HEADER_MAX) {
-		cn_nbd_server.erase_ms += cn_disk_now_ms() - began_ms;
-	}
 	if (oldest != NULL && oldest->number == write->number) {
 		oldest->verdict = verdict;
 		oldest->index = write->index;
@@ -150,10 +146,11 @@ static void note_termination(int number)
 /**
  * nbdkit would answer its clients with errors, which they pass on to their file systems. A lost
  * connection they can make again, and a write that has returned needs nothing of this process.
+ * Nor does a deferred erase, which would hold up the last checkpoint: the next start replays it.
  */
 static void terminate(void)
 {
-	if (cn_nbd_server.n_clients != 0) {
+	if (cn_nbd_server.n_clients != 0 || cn_volume_is_erasing()) {
 		cn_upgrade_leave();
 		(void)coronet_leave(cn_nbd_server.group);
 		_exit(0);

@@ -32,7 +32,6 @@ extern struct cn_nbd_server {
 	bool is_barred;     /**< the replica differs from the majority, so it only votes */
 	uint64_t last_read; /**< the number of the latest read that has ended */
 	uint64_t n_failed_reads;
-	uint64_t erase_ms; /**< spent on applying records without data */
 	uint64_t n_clients;
 	bool is_ending; /**< so no client may connect */
 } cn_nbd_server;

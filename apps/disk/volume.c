@@ -11,6 +11,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -22,13 +23,27 @@
 #define DIRECT_ALIGN 65536u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
+/** The unit in which zeros are deferred, and for which a request may have to wait [bytes]. */
+#define STEP_LEN (UINT64_C(1) << 20)
 
 static int dir_fd, volume_fd;
 static int direct_fd = -1; /**< the volume again, for reads that bypass the page cache */
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
-static bool has_refused_erase;
+/** Found out at the start, since FALLOC_FL_ZERO_RANGE does not fail then: Linux writes zeros. */
+static bool device_cannot_erase;
+
+enum step { STEP_DONE, STEP_TRIM, STEP_ALLOCATE, STEP_RUNNING };
+
+/** The erases that are applied, but not yet on the medium. No I/O is done under the lock. */
+static struct deferred {
+	pthread_mutex_t lock;
+	pthread_cond_t step_ended;
+	uint8_t *steps; /**< an enum step for each STEP_LEN of the volume, as far as needed */
+	size_t n_steps;
+	atomic_size_t n_open; /**< steps that are not done; changed only under the lock */
+} deferred = {.lock = PTHREAD_MUTEX_INITIALIZER, .step_ended = PTHREAD_COND_INITIALIZER};
 
 static bool is_device(void)
 {
@@ -111,12 +126,28 @@ static void report_unreadable(uint64_t offset, uint64_t end)
 	errno = error;
 }
 
+/** Reads as pread() does. What is deferred reads as zeros, whatever the medium still has. */
+static ssize_t read_part(void *buf, size_t len, uint64_t offset)
+{
+	const size_t idx = offset / STEP_LEN;
+	bool is_deferred;
+
+	pthread_mutex_lock(&deferred.lock);
+	is_deferred = idx < deferred.n_steps && deferred.steps[idx] != STEP_DONE;
+	len = deferred.n_open != 0 ? cn_disk_part_len(offset, offset + len, STEP_LEN) : len;
+	pthread_mutex_unlock(&deferred.lock);
+	if (is_deferred) {
+		memset(buf, 0, len);
+		return (ssize_t)len;
+	}
+	return pread(volume_fd, buf, len, (off_t)place_of(offset));
+}
+
 /** A read that meets a bad sector first returns what lies before it, so only 0 is the end. */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
 	for (size_t done = 0; done < len;) {
-		const ssize_t n = pread(volume_fd, (uint8_t *)buf + done, len - done,
-			(off_t)place_of(offset + done));
+		const ssize_t n = read_part((uint8_t *)buf + done, len - done, offset + done);
 
 		if (n < 0) {
 			report_unreadable(offset + done, offset + len);
@@ -147,7 +178,7 @@ static void open_direct(void)
  */
 const void *cn_volume_read_medium(size_t len, uint64_t offset)
 {
-	static uint8_t space[CN_MEDIUM_READ_MAX + 2 * DIRECT_ALIGN];
+	static _Thread_local uint8_t space[CN_MEDIUM_READ_MAX + 2 * DIRECT_ALIGN];
 	uint8_t *buf = space + -(uintptr_t)space % DIRECT_ALIGN;
 	const size_t skip = offset % DIRECT_ALIGN;
 	const size_t span = (skip + len + DIRECT_ALIGN - 1) / DIRECT_ALIGN * DIRECT_ALIGN;
@@ -228,8 +259,9 @@ static void overwrite_nonzero(uint64_t offset, uint64_t end)
  * would write nothing, and the old bytes would return once the page is evicted.
  *
  * @param mode of fallocate(), which leaves zeros
+ * @return false if the zeros would have to be written, and `may_write` forbids that
  */
-static void erase(uint64_t offset, uint64_t len, int mode)
+static bool erase(uint64_t offset, uint64_t len, int mode, bool may_write)
 {
 	const uint64_t unit = is_device() ? cn_device_block_len() : 1;
 	const uint64_t from = (offset + unit - 1) / unit * unit;
@@ -237,48 +269,137 @@ static void erase(uint64_t offset, uint64_t len, int mode)
 
 	if (from >= to) {
 		write_zeros(offset, offset + len);
-		return;
+		return true;
 	}
 	if (fallocate(volume_fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)place_of(from),
 		    (off_t)(to - from)) != 0) {
 		cn_disk_require(errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
-		has_refused_erase = true;
+		if (!may_write) {
+			return false;
+		}
 		overwrite_nonzero(from, to);
 	}
 	write_zeros(offset, from);
 	write_zeros(to, offset + len);
-}
-
-bool cn_volume_erases_by_writing(void)
-{
-	return has_refused_erase;
+	return true;
 }
 
 static void punch_hole(uint64_t offset, uint64_t len)
 {
-	erase(offset, len, FALLOC_FL_PUNCH_HOLE);
+	(void)erase(offset, len, FALLOC_FL_PUNCH_HOLE, true);
+}
+
+/** Trims a range, or zeroes it and keeps its space. @return as erase() */
+static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_write)
+{
+	int error;
+
+	if (is_device() && how == STEP_ALLOCATE) {
+		return (may_write || !device_cannot_erase) &&
+		       erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
+	}
+	if (!erase(offset, len, FALLOC_FL_PUNCH_HOLE, may_write)) {
+		return false;
+	}
+	error = how == STEP_ALLOCATE && len != 0
+			? posix_fallocate(volume_fd, (off_t)offset, (off_t)len)
+			: 0;
+	if (error != 0) {
+		nbdkit_error("%s: cannot reserve %" PRIu64 " bytes, so they stay a hole: %s",
+			cn_settings.dir, len, strerror(error));
+		punch_hole(offset, len);
+	}
+	return true;
+}
+
+/** Waits until no thread runs this step, and sets it. @return what it was */
+static enum step exchange_step(size_t idx, enum step step)
+{
+	enum step old;
+
+	while ((old = deferred.steps[idx]) == STEP_RUNNING) {
+		pthread_cond_wait(&deferred.step_ended, &deferred.lock);
+	}
+	deferred.steps[idx] = (uint8_t)step;
+	deferred.n_open += (size_t)(step != STEP_DONE) - (old != STEP_DONE);
+	return old;
+}
+
+/** Sets the steps from `offset` to `end`, which are multiples of STEP_LEN. */
+static void set_steps(uint64_t offset, uint64_t end, enum step step)
+{
+	const size_t n = end / STEP_LEN;
+
+	pthread_mutex_lock(&deferred.lock);
+	if (n > deferred.n_steps) {
+		deferred.steps = realloc(deferred.steps, n);
+		cn_disk_require(deferred.steps != NULL, "defer an erase");
+		memset(deferred.steps + deferred.n_steps, STEP_DONE, n - deferred.n_steps);
+		deferred.n_steps = n;
+	}
+	for (size_t i = offset / STEP_LEN; i < n; i++) {
+		(void)exchange_step(i, step);
+	}
+	pthread_mutex_unlock(&deferred.lock);
+}
+
+void cn_volume_finish_erases(uint64_t offset, uint64_t len)
+{
+	pthread_mutex_lock(&deferred.lock);
+	for (size_t i = offset / STEP_LEN;
+		deferred.n_open != 0 && i < deferred.n_steps && i * STEP_LEN < offset + len; i++) {
+		const enum step step = exchange_step(i, STEP_RUNNING);
+
+		if (step != STEP_DONE) {
+			pthread_mutex_unlock(&deferred.lock);
+			(void)clear_range(i * STEP_LEN, STEP_LEN, step, true);
+			pthread_mutex_lock(&deferred.lock);
+			pthread_cond_broadcast(&deferred.step_ended);
+		}
+		deferred.steps[i] = STEP_DONE;
+		deferred.n_open--;
+	}
+	pthread_mutex_unlock(&deferred.lock);
+}
+
+bool cn_volume_is_erasing(void)
+{
+	return deferred.n_open != 0;
+}
+
+static void apply_erase(uint64_t offset, uint64_t end, enum step how)
+{
+	uint64_t from = (offset + STEP_LEN - 1) / STEP_LEN * STEP_LEN;
+	const uint64_t to = end / STEP_LEN * STEP_LEN;
+
+	if (clear_range(offset, end - offset, how, from >= to)) {
+		return;
+	}
+	(void)clear_range(offset, from - offset, how, true);
+	(void)clear_range(to, end - to, how, true);
+	/* A trim has nothing to do in a hole. */
+	while ((from = how == STEP_TRIM ? cn_volume_next_data(from, to) : from) < to) {
+		from -= from % STEP_LEN;
+		set_steps(from, from + STEP_LEN, how);
+		from += STEP_LEN;
+	}
 }
 
 void cn_volume_apply(const struct cn_record *record)
 {
-	int error;
+	static uint64_t held_len;
 
+	/* Deferred zeros hold up the checkpoint. The log may grow into half of the free space. */
+	held_len = cn_volume_is_erasing() ? held_len + record->len * (record->data != NULL) : 0;
+	if (held_len != 0 && held_len > cn_volume_free_space()) {
+		cn_volume_finish_erases(0, UINT64_MAX);
+	}
 	if (record->data != NULL || record->len == 0) {
+		cn_volume_finish_erases(record->offset, record->len);
 		write_all(record->data, record->len, record->offset);
-		return;
-	}
-	if (is_device() && record->kind == CN_RECORD_ALLOCATE) {
-		erase(record->offset, record->len, FALLOC_FL_ZERO_RANGE);
-		return;
-	}
-	punch_hole(record->offset, record->len);
-	error = record->kind == CN_RECORD_ALLOCATE
-			? posix_fallocate(volume_fd, (off_t)record->offset, (off_t)record->len)
-			: 0;
-	if (error != 0) {
-		nbdkit_error("%s: cannot reserve %" PRIu64 " bytes, so they stay a hole: %s",
-			cn_settings.dir, record->len, strerror(error));
-		punch_hole(record->offset, record->len);
+	} else {
+		apply_erase(record->offset, record->offset + record->len,
+			record->kind == CN_RECORD_ALLOCATE ? STEP_ALLOCATE : STEP_TRIM);
 	}
 }
 
@@ -344,6 +465,8 @@ bool cn_volume_has_space(uint64_t offset, uint64_t len)
 
 void cn_volume_resize(uint64_t size)
 {
+	cn_volume_finish_erases(size, 0); /* the step in which the volume will end, if any */
+	set_steps(size, deferred.n_steps * STEP_LEN, STEP_DONE);
 	if (!is_device()) {
 		cn_disk_require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");
 		return;
@@ -360,6 +483,7 @@ void cn_volume_sync(void)
 	struct stat opened;
 	struct stat named;
 
+	cn_volume_finish_erases(0, UINT64_MAX);
 	cn_disk_require(fdatasync(volume_fd) == 0, "sync the volume");
 	if (is_device()) {
 		return;
@@ -501,6 +625,10 @@ static uint64_t open_volume(void)
 
 	if (is_device()) {
 		volume_fd = cn_device_open(dir_fd);
+		/* The range is unused, between the label and the volume. */
+		device_cannot_erase =
+			fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+				CN_DEVICE_START / 2, DIRECT_ALIGN) != 0;
 		return cn_device_len();
 	}
 	if (fstatat(dir_fd, "device", &st, 0) == 0 && st.st_size != 0) {

@@ -49,11 +49,20 @@ void cn_volume_set_aside(void);
 /** Sets the length. What is cut off reads as zeros if the volume grows again. @role owner */
 void cn_volume_resize(uint64_t size);
 
-/** Applies an EXTENT, WRITE or ALLOCATE that fits. @role owner */
+/**
+ * Applies an EXTENT, WRITE or ALLOCATE that fits. If the medium cannot erase, the zeros for whole
+ * MiB are deferred, since writing them here would hold up every request. They read as zeros at
+ * once. A write and a sync first finish the erases in their range.
+ *
+ * @role owner
+ */
 void cn_volume_apply(const struct cn_record *record);
 
-/** @return true if the medium has refused an erase, so that zeros are written @role owner */
-bool cn_volume_erases_by_writing(void);
+/** Writes the deferred zeros of each MiB that the range touches. @role any */
+void cn_volume_finish_erases(uint64_t offset, uint64_t len);
+
+/** @return true while zeros are deferred @role any */
+bool cn_volume_is_erasing(void);
 
 /**
  * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
@@ -72,10 +81,11 @@ void cn_volume_fill(const struct cn_record *extent);
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);
 
 /**
- * Reads behind the page cache: what the volume would have after a sync and a reboot.
+ * Reads behind the page cache: what the volume would have after a sync and a reboot. The caller
+ * finishes the range's erases first.
  *
- * @return valid until the next call or record; NULL, with errno, if it fails or the volume ends
- * @role owner
+ * @return valid until the thread's next use of the volume; NULL, with errno, if it fails or ends
+ * @role any
  */
 const void *cn_volume_read_medium(size_t len, uint64_t offset);
 

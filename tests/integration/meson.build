@@ -24,7 +24,7 @@ if dep_dpdk.found()
 endif
 # Preloaded into other tests by test_restricted_hosts.py.
 shared_library('restricted_host', 'programs/restricted_host.c')
-# Preloaded into nbdkit by test_disk_bad_media.py.
+# Preloaded into nbdkit by disk/media.py.
 shared_library('bad_volume', 'programs/bad_volume.c')
 # Preloaded into a daemon by disks.py.
 shared_library('bad_disk', 'programs/bad_disk.c')

@@ -13,7 +13,7 @@ import subprocess
 import harness  # noqa: F401
 import vsrun
 from checks import expect, expect_equal
-from nbd_disk import loop_device
+from nbd_disk import NODES, loop_device
 
 MIB = 1 << 20
 LOOP_CTL_ADD, LOOP_CTL_REMOVE = 0x4C80, 0x4C81
@@ -48,6 +48,30 @@ def private_loop_device():
         yield f"/dev/loop{number}"
     finally:
         vsrun.wait_for(lambda: control(LOOP_CTL_REMOVE, number, errno.EBUSY), 60, "it is in use")
+
+
+class Model:
+    """Puts programs/bad_volume.c in front of the nodes' volumes, before their servers start."""
+
+    def __init__(self, disk, build, volumes=None):
+        self.disk = disk
+        for node in NODES:
+            self.folder(node).mkdir()
+            volume = (volumes or {}).get(node, disk.file(node, "volume"))
+            (self.folder(node) / "volume").symlink_to(volume)
+            preload = disk.cluster.nodes[node].kind.preload(
+                f"{build}/tests/integration/libbad_volume.so")
+            disk.prefixes[node] = ["env", preload, f"CORONET_TEST_VOLUME={self.folder(node)}"]
+
+    def folder(self, node):
+        return pathlib.Path(self.disk.cluster.dir, f"model{node}")
+
+    def set(self, name, value, nodes=NODES):
+        """Changes one of the model's settings; None removes it."""
+        for node in nodes:
+            (self.folder(node) / name).unlink(missing_ok=True)
+            if value is not None:
+                (self.folder(node) / name).symlink_to(str(value))
 
 
 class Media(contextlib.ExitStack):

@@ -52,9 +52,12 @@ class Client:
     def write(self, offset, data, error=0):
         self.request(WRITE, offset, error, data=data)
 
+    def read(self, offset, length):
+        self.request(READ, offset, length=length)
+        return self._receive(length)
+
     def expect(self, offset, data):
         """Reads, and compares."""
-        self.request(READ, offset, length=len(data))
-        found = self._receive(len(data))
+        found = self.read(offset, len(data))
         expect_safe(found == data,
                     f"at {offset}: {found[:8]}...{found[-8:]}, expected {data[:8]}...")

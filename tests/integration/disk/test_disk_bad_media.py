@@ -11,6 +11,7 @@ import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal
+from media import Model
 from nbd_disk import NODES, connect, everywhere, expect_end, part
 
 MIB, PAGE = 1 << 20, 4096
@@ -21,22 +22,19 @@ BAD = {1: SIZE - PAGE, 2: 5 * MIB + 65536}
 
 
 def start(disk, args, hole=0):
-    """Fills the disk behind a hole; returns a client of node 1, and the content."""
-    library = f"{args.build}/tests/integration/libbad_volume.so"
-    for node in NODES:
-        preload = disk.cluster.nodes[node].kind.preload(library)
-        disk.prefixes[node] = ["env", preload, f"CORONET_TEST_VOLUME={disk.dir(node)}"]
+    """Fills the disk behind a hole; returns the model, a client of node 1, and the content."""
+    model = Model(disk, args.build)
     disk.start(*NODES)
     client, content = connect(disk, 1), bytearray(hole) + os.urandom(SIZE - hole)
     for at in range(hole, SIZE, 4 * MIB):
         client.write(at, content[at:at + 4 * MIB])
     everywhere(disk, SIZE - PAGE, content[-PAGE:])
-    return client, content
+    return model, client, content
 
 
-def damage(disk):
+def damage(model):
     for node, page in BAD.items():
-        disk.file(node, "bad_sector").symlink_to(str(page + 512))
+        model.set("bad_sector", page + 512, [node])
 
 
 def trim(client, content, start_at, end):
@@ -51,7 +49,7 @@ def all_have(disk, content):
 
 def both_donors_have_a_bad_sector(disk, args):
     """They name it and serve on, also through a restart. Node 3 is filled once it is trimmed."""
-    client, content = start(disk, args)
+    model, client, content = start(disk, args)
     segments = [min(disk.file(node, "replica").glob("segment-*")) for node in NODES]
 
     def log_is_trimmed():
@@ -62,7 +60,7 @@ def both_donors_have_a_bad_sector(disk, args):
     everywhere(disk, SIZE - PAGE, content[-PAGE:])
     disk.kill_servers(3)
     disk.file(3, "volume").unlink()
-    damage(disk)
+    damage(model)
     disk.start(3)
     for node, page in BAD.items():
         vsrun.wait_for(lambda n=node, p=page: f"{PAGE} bytes at {p} " in disk.errors(n), 90,
@@ -80,8 +78,8 @@ def both_donors_have_a_bad_sector(disk, args):
 
 def a_trim_overwrites_bad_sectors(disk, args):
     """It begins within a page, and a backup is open, which cannot save the old block."""
-    client, content = start(disk, args)
-    damage(disk)
+    model, client, content = start(disk, args)
+    damage(model)
     backup = connect(disk, 2, b"snapshot")
     trim(client, content, 5 * MIB + 512, SIZE)
     all_have(disk, content)
@@ -90,8 +88,8 @@ def a_trim_overwrites_bad_sectors(disk, args):
 
 def clients_read_a_bad_sector(disk, args):
     """A backup gets an error. A writer's node ends, so that its client turns to a sound copy."""
-    client, content = start(disk, args)
-    damage(disk)
+    model, client, content = start(disk, args)
+    damage(model)
     for export in b"snapshot", b"readonly":
         connect(disk, 2, export).request(nbd.READ, BAD[2] - PAGE, errno.EIO, length=2 * PAGE)
     client.send(nbd.READ, BAD[1] - PAGE, length=2 * PAGE)
@@ -102,9 +100,8 @@ def clients_read_a_bad_sector(disk, args):
 def requests_pass_a_long_trim(disk, args):
     """It begins in a hole, where it is fast. It cannot end before the test lifts the limit, or half
     a minute has passed."""
-    client, content = start(disk, args, hole=SIZE // 2)
-    for node in NODES:
-        disk.file(node, "mb_per_s").symlink_to("1")
+    model, client, content = start(disk, args, hole=SIZE // 2)
+    model.set("mb_per_s", 1)
     client.send(nbd.TRIM, MIB, length=SIZE - MIB)
     with open(disk.file(2, "volume"), "rb") as volume:
         vsrun.wait_for(lambda: os.pread(volume.fileno(), PAGE, SIZE // 2) == bytes(PAGE), 60,
@@ -112,8 +109,7 @@ def requests_pass_a_long_trim(disk, args):
     connect(disk, 2).write(0, b"passed")
     everywhere(disk, 0, b"passed")
     expect(not select.select([client.socket], [], [], 0)[0], "they have waited for the trim")
-    for node in NODES:
-        disk.file(node, "mb_per_s").unlink()
+    model.set("mb_per_s", None)
     expect_equal("the trim's error", client.error(), 0)
     all_have(disk, b"passed" + content[6:MIB] + bytes(SIZE - MIB))
 

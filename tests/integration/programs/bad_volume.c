@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A faulty medium for test_disk_bad_media.py, preloaded into nbdkit. The file `volume` in the
- * directory CORONET_TEST_VOLUME can punch no holes. Symbolic links beside it say what else holds:
- * `bad_sector` is the offset of a sector that is unreadable until it is written, and
- * `mb_per_s` limits the writes.
+ * A faulty medium for the replicated disk's tests, preloaded into nbdkit. `volume` in the directory
+ * CORONET_TEST_VOLUME is the file, or leads to it or to a device. It can punch no holes. Symbolic
+ * links beside it say what else holds: `bad_sector` is the offset of a sector that is unreadable
+ * until it is written, `mb_per_s` limits the writes, and `zeros_mb_per_s` those that begin with a
+ * zero. With `erase_ms` the real medium is asked to erase after all, which takes so long whatever
+ * the length, and adds a byte to the file `erases`.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -66,12 +68,18 @@ EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
 	return syscall(SYS_pread64, fd, buf, page >= 0 ? (size_t)(page - offset) : nbytes, offset);
 }
 
+static void spend_writing(int fd, off_t len, const char *limit)
+{
+	for (off_t rate; len > 0 && (rate = setting(fd, limit)) != 0; len -= 1 << 20) {
+		(void)usleep((useconds_t)((len < 1 << 20 ? len : 1 << 20) / rate));
+	}
+}
+
 /** The page cache has to read a page before it can change a part of it. */
 EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
 {
 	const off_t page = bad_page(fd, n, offset);
 	const off_t sector = setting(fd, "bad_sector");
-	const off_t mb_per_s = setting(fd, "mb_per_s");
 	const int flags = fcntl(fd, F_GETFL);
 
 	if (page >= 0 && (flags & O_DIRECT) != 0) {
@@ -83,15 +91,24 @@ EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
 	if (page >= 0 && sector >= offset && sector < offset + (off_t)n) {
 		(void)unlink(path_of("bad_sector"));
 	}
-	if (mb_per_s != 0) {
-		(void)usleep((useconds_t)((off_t)n / mb_per_s));
-	}
+	spend_writing(fd, (off_t)n, "mb_per_s");
+	spend_writing(fd, n != 0 && *(const char *)buf == 0 ? (off_t)n : 0, "zeros_mb_per_s");
 	return syscall(SYS_pwrite64, fd, buf, n, offset);
 }
 
+/** As on a device that cannot erase, Linux itself writes the zeros of FALLOC_FL_ZERO_RANGE. */
 EXPORT int fallocate64(int fd, int mode, off_t offset, off_t len)
 {
-	if (is_volume(fd)) {
+	const off_t erase_ms = setting(fd, "erase_ms");
+	FILE *erases = erase_ms != 0 ? fopen(path_of("erases"), "ae") : NULL;
+
+	if (erases != NULL) {
+		(void)fputc('.', erases);
+		(void)fclose(erases);
+		(void)usleep((useconds_t)erase_ms * 1000);
+	} else if ((mode & FALLOC_FL_ZERO_RANGE) != 0) {
+		spend_writing(fd, len, "mb_per_s");
+	} else if (is_volume(fd)) {
 		errno = EOPNOTSUPP;
 		return -1;
 	}

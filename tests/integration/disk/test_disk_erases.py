@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A trim or a write of zeros is one record on every medium, and has one place among the other
+requests, also where a node writes the zeros later. programs/bad_volume.c models the media."""
+
+import os
+import select
+import signal
+import time
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect, expect_equal
+from media import MIB, Media, Model
+from nbd_disk import NODES, connect, everywhere, part
+
+SIZE, GIB = 32 * MIB, 1 << 30
+TOTEM = {"token": 3000, "token_coefficient": 0}
+
+
+def fill(disk):
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    client.write(0, b"x" * SIZE)
+    everywhere(disk, SIZE - 1, b"x")
+    return client
+
+
+def begin_slow_erase(disk, model, client, command=nbd.TRIM, flags=0):
+    """Until the test lifts the limit, the erase needs half a minute."""
+    model.set("mb_per_s", 1)
+    client.send(command, 0, length=SIZE, flags=flags)
+    reader = connect(disk, 2, b"readonly")
+    vsrun.wait_for(lambda: reader.read(0, 1) == b"\0", 60, "the erase does not begin")
+
+
+def succeed_a_hung_client(disk, model, command, flags):
+    """The successor reads before it writes, as a file system does."""
+    hung = fill(disk)
+    begin_slow_erase(disk, model, hung, command, flags)
+    successor = connect(disk, 2)
+    successor.read(SIZE - MIB, MIB)
+    successor.write(SIZE - 512, b"first")
+    expect(not select.select([hung.socket], [], [], 0)[0], "it has waited for the erase")
+    model.set("mb_per_s", None)
+    expect_equal("the erase's error", hung.error(), 0)
+    everywhere(disk, 0, bytes(SIZE - 512) + b"first".ljust(512, b"\0"))
+
+
+def a_hung_trim_spares_its_successor(disk, args):
+    succeed_a_hung_client(disk, Model(disk, args.build), nbd.TRIM, 0)
+
+
+def hung_zeros_spare_their_successor(disk, args):
+    """They keep their space, so Linux would not refuse them, but write them."""
+    with Media(disk) as media:
+        for node in NODES:
+            media.device(node, 512, writes_zeros=False, discards=False)
+        succeed_a_hung_client(disk, Model(disk, args.build, media.volumes), nbd.ZERO, nbd.NO_HOLE)
+
+
+def the_successor_has_an_exclusive_disk(disk, args):
+    """It reads while the trim is open, and writes when that has ended."""
+    disk.parameters = dict.fromkeys(NODES, ["exclusive=true"])
+    model = Model(disk, args.build)
+    hung = fill(disk)
+    begin_slow_erase(disk, model, hung)
+    successor = connect(disk, 2)
+    successor.read(SIZE - 512, 512)
+    model.set("mb_per_s", None)
+    expect_equal("the trim's error", hung.error(), 0)
+    successor.write(0, b"taken")
+    everywhere(disk, 0, b"taken".ljust(SIZE, b"\0"))
+
+
+def erase_counts(disk, model, length, nodes):
+    """Trims as mkfs.ext4 does, 2 GiB at a time; returns the erases of these nodes' media."""
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    client.write(length - 4 * MIB, b"x" * 4 * MIB)
+    for at in range(0, length, 2 * GIB):
+        client.request(nbd.TRIM, at, length=min(2 * GIB, length - at))
+    everywhere(disk, length - 4 * MIB, bytes(4 * MIB))
+    return [(model.folder(node) / "erases").stat().st_size for node in nodes]
+
+
+def a_large_disk_is_trimmed(disk, args):
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    expect_equal("erases for 256 trims", erase_counts(disk, model, 512 * GIB, NODES), [256] * 3)
+
+
+def each_erase_is_slow(disk, args):
+    model = Model(disk, args.build)
+    model.set("erase_ms", 25)
+    expect_equal("erases for one trim", erase_counts(disk, model, 64 * MIB, NODES), [1] * 3)
+
+
+def only_the_serving_node_writes_zeros(disk, args):
+    model = Model(disk, args.build)
+    model.set("erase_ms", 25, [2, 3])
+    expect_equal("erases for one trim", erase_counts(disk, model, 64 * MIB, [2, 3]), [1] * 2)
+
+
+def only_the_other_nodes_write_zeros(disk, args):
+    """They serve meanwhile. Neither a kill nor a stop loses the zeros that they have deferred."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1, [1])
+    client = fill(disk)
+    model.set("mb_per_s", 1, [2, 3])
+    client.request(nbd.TRIM, 0, length=SIZE)
+    with (successor := connect(disk, 2)).socket:
+        successor.write(SIZE // 2, b"served")
+    time.sleep(2)  # for a checkpoint that would wrongly pass the trim
+    disk.servers[2].send_signal(signal.SIGTERM)
+    expect_equal("nbdkit's status", disk.servers[2].wait(60), 0)
+    disk.kill_servers(2, 3)
+    for node in 2, 3:
+        expect(b"x" in disk.file(node, "volume").read_bytes(), f"node {node} has waited for it")
+    model.set("mb_per_s", None)
+    disk.start(2, 3)
+    content = bytes(SIZE // 2) + b"served".ljust(SIZE // 2, b"\0")
+    vsrun.wait_for(lambda: all(disk.file(n, "volume").read_bytes() == content for n in NODES), 60,
+                   "the zeros are not written unless a client asks for them")
+
+
+def the_log_leaves_space_free(disk, args):
+    """No checkpoint can trim the log of node 3 before it has written the zeros. The writes would
+    fill its file system, and take less time than the zeros, so it has to fall behind."""
+    os.mkdir(disk.dir(3))
+    disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=200M", "none", disk.dir(3)])
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1, [1, 2])
+    client = fill(disk)
+    model.set("zeros_mb_per_s", 1, [3])
+    client.request(nbd.TRIM, MIB, length=SIZE - MIB)
+    for _ in range(200):
+        client.write(0, b"y" * MIB)
+    free = os.statvfs(disk.file(3, "volume"))
+    expect(free.f_bavail * free.f_frsize > 32 * MIB, "the log has filled the file system")
+    model.set("zeros_mb_per_s", None)
+    everywhere(disk, 0, b"y" * MIB + bytes(SIZE - MIB))
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [
+        *(part(function, SIZE, (), totem=TOTEM) for function in (
+            a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
+            only_the_other_nodes_write_zeros,
+            *[hung_zeros_spare_their_successor, the_log_leaves_space_free] * args.full)),
+        *(part(function, 512 * GIB, (), totem=TOTEM) for function in (
+            a_large_disk_is_trimmed, each_erase_is_slow,
+            *[only_the_serving_node_writes_zeros] * args.full))])
+
+
+if __name__ == "__main__":
+    main()

@@ -26,11 +26,9 @@ struct request {
 	uint64_t progress_ms; /**< when it began, or a record of it was last decided */
 	bool is_handshake;    /**< it is given up after HANDSHAKE_MS if this node is barred */
 	bool is_optional;     /**< it is given up after HANDSHAKE_MS */
-	uint64_t ticket;      /**< a write's number among this node's */
-	TAILQ_ENTRY(request) link;
+	struct cn_open_write write;
 };
 
-static TAILQ_HEAD(, request) open_writes = TAILQ_HEAD_INITIALIZER(open_writes);
 static uint64_t n_tickets;
 /** A CONNECT for a first write is open. No fence orders two of one server, so they take turns. */
 static bool is_taking;
@@ -68,6 +66,7 @@ static int submit(
 	const struct request *request, struct cn_record record, struct cn_submission *submission)
 {
 	const struct cn_connection *client = request->client;
+	const struct cn_open_write *write = &request->write;
 	const bool is_write = record.kind == CN_RECORD_WRITE;
 	const bool takes_disk = record.kind >= CN_RECORD_CONNECT && record.client == 0;
 
@@ -75,6 +74,12 @@ static int submit(
 		/* If another server's client takes the disk after this check, its fence shows. */
 		if (takes_disk && cn_copy.exclusive_since > client->opened) {
 			return refuse_superseded();
+		}
+		/* Its client may hang, and the rest of its write would undo its successor's. */
+		if (write->began != 0 && write->last_client > write->began) {
+			nbdkit_error("the rest of a write is refused, since a later client has "
+				     "written there; send it again if it is still wanted");
+			return -EPERM;
 		}
 		if (is_write) {
 			record.kind = client->id != 0 ? CN_RECORD_WRITE : CN_RECORD_EXTENT;
@@ -151,8 +156,8 @@ static int take_disk(struct request *request)
  * such as a health probe, fences nobody, and must not wait for the end of a long write. */
 static bool has_earlier_writes(const struct cn_connection *client)
 {
-	return !client->is_read_only && !TAILQ_EMPTY(&open_writes) &&
-	       TAILQ_FIRST(&open_writes)->ticket <= client->last_ticket;
+	return !client->is_read_only && !TAILQ_EMPTY(&cn_open_writes.list) &&
+	       TAILQ_FIRST(&cn_open_writes.list)->ticket <= client->last_ticket;
 }
 
 static int admit(struct request *request, bool writes)
@@ -298,12 +303,16 @@ static struct cn_record take_piece(const struct cn_connection *client, struct cn
 
 static int commit(struct request *request, struct cn_record range)
 {
+	struct cn_open_write *write = &request->write;
 	struct cn_record pieces[PIECES_MAX];
 	struct cn_submission sent[PIECES_MAX] = {0};
 	int rc = 0;
 
 	for (size_t n_sent = 0, n_decided = 0; rc == 0 && (range.len != 0 || n_decided < n_sent);) {
-		if (range.len != 0 && n_sent - n_decided < PIECES_MAX) {
+		/* A sent piece cannot be taken back, so behind a fence they go one by one. */
+		const bool is_fenced = n_decided != 0 && cn_copy.applied.state.fence > write->began;
+
+		if (range.len != 0 && n_sent - n_decided < (is_fenced ? 1 : PIECES_MAX)) {
 			const size_t i = n_sent++ % PIECES_MAX;
 
 			pieces[i] = take_piece(request->client, &range);
@@ -312,6 +321,8 @@ static int commit(struct request *request, struct cn_record range)
 			const size_t i = n_decided++ % PIECES_MAX;
 
 			rc = await_verdict(request, pieces[i], &sent[i]);
+			write->offset = pieces[i].offset + pieces[i].len;
+			write->began = n_decided == 1 ? sent[i].index : write->began;
 		}
 	}
 	for (size_t i = 0; i < PIECES_MAX; i++) {
@@ -334,11 +345,12 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 		return -ENOSPC;
 	}
 	pthread_mutex_lock(&cn_nbd_server.lock);
-	request.ticket = ++n_tickets;
-	TAILQ_INSERT_TAIL(&open_writes, &request, link);
+	request.write = (struct cn_open_write){
+		.ticket = ++n_tickets, .offset = range.offset, .end = range.offset + range.len};
+	TAILQ_INSERT_TAIL(&cn_open_writes.list, &request.write, link);
 	rc = admit(&request, true);
 	rc = rc != 0 ? rc : commit(&request, range);
-	TAILQ_REMOVE(&open_writes, &request, link);
+	TAILQ_REMOVE(&cn_open_writes.list, &request.write, link);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	/* The reply waits for this node's medium, so that a client cannot run far ahead of it. */
 	cn_volume_finish_erases(range.offset, range.len);

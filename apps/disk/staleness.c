@@ -2,8 +2,11 @@
 /* The last write to each slot; see staleness.h. */
 #include "apps/disk/staleness.h"
 
+#include <stddef.h>
+
 #define TRACKED_LEN 4096u /**< of a block [bytes] */
 
+struct cn_open_writes cn_open_writes = {TAILQ_HEAD_INITIALIZER(cn_open_writes.list)};
 static uint64_t written_at[CN_STALENESS_SLOTS];
 
 static uint64_t count_slots(uint64_t offset, uint64_t len)
@@ -13,8 +16,14 @@ static uint64_t count_slots(uint64_t offset, uint64_t len)
 	return n < CN_STALENESS_SLOTS ? n : CN_STALENESS_SLOTS;
 }
 
-void cn_staleness_note_write(uint64_t index, uint64_t offset, uint64_t len)
+void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, uint64_t len)
 {
+	for (struct cn_open_write *w = TAILQ_FIRST(&cn_open_writes.list); w;
+		w = TAILQ_NEXT(w, link)) {
+		if (client > w->last_client && offset < w->end && w->offset < offset + len) {
+			w->last_client = client;
+		}
+	}
 	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {
 		written_at[(offset / TRACKED_LEN + i) % CN_STALENESS_SLOTS] = index;
 	}

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whether what a client has read was overwritten since. Blocks share the slots of a table, so the
- * answer can be a wrong yes, but never a wrong no. The owner is whoever holds the server's lock.
+ * answer can be a wrong yes, but never a wrong no. Also who has written, exactly, where a write
+ * is still open. The owner is whoever holds the server's lock.
  */
 #ifndef CN_DISK_STALENESS_H
 #define CN_DISK_STALENESS_H
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #define CN_STALENESS_SLOTS 16384u
 
@@ -17,8 +19,21 @@ struct cn_read_set {
 	uint64_t slots[CN_STALENESS_SLOTS / 64];
 };
 
-/** The record at this index has changed a range. @role owner */
-void cn_staleness_note_write(uint64_t index, uint64_t offset, uint64_t len);
+/** A client's write on this node, from its arrival to its last verdict. */
+struct cn_open_write {
+	uint64_t ticket;      /**< its number among this node's */
+	uint64_t offset, end; /**< of what is not yet accepted [bytes] */
+	uint64_t began;       /**< the index of its first accepted record; or 0 */
+	uint64_t last_client; /**< the highest cn_record.client that has written there meanwhile */
+	TAILQ_ENTRY(cn_open_write) link;
+};
+
+extern struct cn_open_writes {
+	TAILQ_HEAD(, cn_open_write) list; /**< in the order of their tickets */
+} cn_open_writes;
+
+/** The record at this index has changed a range. @param client 0 if unknown @role owner */
+void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, uint64_t len);
 
 /** The client is about to read a range, with the records up to `index` applied. @role owner */
 void cn_staleness_note_read(struct cn_read_set *set, uint64_t index, uint64_t offset, uint64_t len);

@@ -114,7 +114,26 @@ def requests_pass_a_long_trim(disk, args):
     all_have(disk, b"passed" + content[6:MIB] + bytes(SIZE - MIB))
 
 
+def a_long_write_spares_a_later_one(disk, args):
+    """It goes on beside a client that looks, and one that writes elsewhere, but not over the data
+    of its client's successor."""
+    model, client, _ = start(disk, args)
+    end = 32 * MIB
+    for place, error in (end, 0), (end - PAGE, errno.EPERM):
+        data = os.urandom(end)
+        model.set("mb_per_s", 4)
+        client.send(nbd.WRITE, data=data)
+        looking = connect(disk, 3)
+        vsrun.wait_for(lambda c=looking, d=data: c.read(0, 16) == d[:16], 60, "it does not begin")
+        connect(disk, 2).write(place, b"later")
+        model.set("mb_per_s", None)
+        found = client.error()
+        everywhere(disk, place, b"later")
+        expect_equal("the long write's error", found, error)
+        everywhere(disk, 0, data[:PAGE] if error else data)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
         both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
-        requests_pass_a_long_trim)])
+        requests_pass_a_long_trim, a_long_write_spares_a_later_one)])

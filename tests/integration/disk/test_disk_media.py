@@ -3,17 +3,19 @@
 """What the replicated disk has acknowledged must be on the medium, on every kind of volume. The
 page cache can show something else, so these tests read behind it."""
 
+import errno
 import os
 import random
 
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_safe
-from media import MIB, Media
+from checks import expect, expect_equal, expect_safe
+from media import MIB, Media, Model
 from nbd_disk import NODES, connect, everywhere, part
 
-SIZE = 4 * MIB
+SIZE, HANG_SIZE, PAGE, PART_MAX = 4 * MIB, 16 * MIB, 4096, MIB // 4
+CHANGES = (nbd.WRITE, 0), (nbd.TRIM, 0), (nbd.ZERO, 0), (nbd.ZERO, nbd.NO_HOLE)
 TOTEM = {"token": 3000, "token_coefficient": 0}
 
 
@@ -92,8 +94,7 @@ def random_requests(disk, args, media):
             media.sync()
         for _ in range(25):
             client, (offset, length) = rng.choice(clients), random_range(rng)
-            command, flags = rng.choice(((nbd.WRITE, 0), (nbd.TRIM, 0), (nbd.ZERO, 0),
-                                         (nbd.ZERO, nbd.NO_HOLE)))
+            command, flags = rng.choice(CHANGES)
             data = rng.randbytes(length) if command == nbd.WRITE else b""
             client.request(command, offset, length=length, data=data, flags=flags)
             content[offset:offset + length] = data or bytes(length)
@@ -105,30 +106,95 @@ def random_requests(disk, args, media):
     expect(done.returncode == 0, done.stdout)
 
 
-def random_part(name, give, kinds):
+def hang_and_succeed(disk, rng, model, content, request):
+    """A client hangs within a request, and its successor on another node reads and writes. Updates
+    the content."""
+    command, flags = request
+    first, second = rng.sample(NODES, 2)
+    start, end = rng.randrange(2 * MIB), HANG_SIZE - rng.randrange(2 * MIB)
+    new = rng.randbytes(end - start) if command == nbd.WRITE else bytes(end - start)
+    hung, watcher = connect(disk, first), connect(disk, first, b"readonly")
+    model.set("mb_per_s", rng.choice((8, 16, 32)))
+    hung.send(command, start, end - start, new if command == nbd.WRITE else b"", flags)
+    if command == nbd.READ:
+        new = content[start:end]
+    vsrun.wait_for(lambda: watcher.read(start, 16) == new[:16], 60, "the request does not begin")
+    successor = connect(disk, second)
+    places = sorted(rng.sample(range(0, HANG_SIZE, PAGE), 4))
+    # A write's further parts may change what was read, so that an exclusive disk is refused.
+    if command != nbd.WRITE:
+        successor.read(rng.choice(places), PAGE)
+    written = {place: rng.randbytes(PAGE) for place in places}
+    under_way = {}
+    for place, data in written.items():
+        successor.write(place, data)
+        # Only a write goes in parts. One can be under way, if those before it have arrived.
+        behind = max(place - PART_MAX, start)
+        under_way[place] = (command == nbd.WRITE
+                            and successor.read(behind, 16) != content[behind:behind + 16])
+    model.set("mb_per_s", None)
+    if (error := hung.error()) != 0:
+        expect_equal("the hung request, and its error", (command, error), (nbd.WRITE, errno.EPERM))
+    found = watcher.read(0, HANG_SIZE)
+    allowed = [content[:start] + new + content[end:], *[content] * (error != 0)]
+    for place in range(0, HANG_SIZE, PAGE):
+        page, others = found[place:place + PAGE], [c[place:place + PAGE] for c in allowed]
+        if place in written:
+            others = [written[place], *others * under_way[place]]
+        # A page at the end of a range or of a part has bytes of both.
+        expect_safe(page in others or all(byte in old for byte, *old in zip(page, *others)),
+                    f"after a hang within request {request}, the page at {place} has other bytes"
+                    + " than the successor has written" * (place in written))
+    content[:] = found
+
+
+def random_hangs(disk, args, media):
+    """Each kind of request, on a disk for several writers or on an exclusive one."""
+    rng, model = random.Random(args.seed), Model(disk, args.build, media.volumes)
+    model.set("erase_ms", 1)
+    kinds = [*CHANGES, (nbd.READ, 0)] * (6 if args.full else 1)
+    rng.shuffle(kinds)
+    for exclusive, requests in ("false", kinds[::2]), ("true", kinds[1::2]):
+        disk.kill_servers(*disk.servers)
+        for node in NODES:
+            disk.parameters.setdefault(node, []).append(f"exclusive={exclusive}")
+        disk.start(*NODES)
+        for request in requests:
+            content = bytearray(rng.randbytes(HANG_SIZE))
+            connect(disk, 1).write(0, content)
+            hang_and_succeed(disk, rng, model, content, request)
+            media.drop_caches()
+            everywhere(disk, 0, content)
+    done = check(disk, args)
+    expect(done.returncode == 0, done.stdout)
+
+
+def random_part(name, give, kinds, play=random_requests):
     """The nodes get one kind of volume each, by give(media, node, *kind)."""
     def run(disk, args):
         with Media(disk) as media:
             for node, kind in zip(NODES, kinds):
                 give(media, node, *kind)
-            random_requests(disk, args, media)
+            play(disk, args, media)
 
-    return f"random requests on {name}", part(run, SIZE, (), totem=TOTEM)[1]
+    size = SIZE if play is random_requests else HANG_SIZE
+    return f"{play.__name__.replace('_', ' ')} on {name}", part(run, size, (), totem=TOTEM)[1]
 
 
 def main():
     args = vsrun.arguments(__doc__)
     # A device is (sector, writes zeros, discards).
-    short = [
-        random_part("plain devices", Media.device,
-                    [(512, False, False), (4096, False, False), (512, True, True)]),
-        random_part("ext4, XFS and Btrfs", Media.file, [("ext4",), ("xfs",), ("btrfs",)])]
+    plain = ("plain devices", Media.device,
+             [(512, False, False), (4096, False, False), (512, True, True)])
+    files = "ext4, XFS and Btrfs", Media.file, [("ext4",), ("xfs",), ("btrfs",)]
+    others = "ext2, tmpfs and ramfs", Media.file, [("ext2",), ("tmpfs",), ("ramfs",)]
+    short = [random_part(*plain), random_part(*files), random_part(*plain, random_hangs)]
     long = [
         random_part("devices that write zeros", Media.device,
                     [(512, True, False), (4096, True, False), (4096, True, True)]),
         random_part("devices that only discard", Media.device,
                     [(512, False, True), (4096, False, True)]),
-        random_part("ext2, tmpfs and ramfs", Media.file, [("ext2",), ("tmpfs",), ("ramfs",)])]
+        random_part(*others), random_part(*files, random_hangs), random_part(*others, random_hangs)]
     vsrun.parts(args, [
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             zeros_within_a_page, the_check_reads_the_medium,

@@ -106,9 +106,10 @@ EXPORT int fallocate64(int fd, int mode, off_t offset, off_t len)
 		(void)fputc('.', erases);
 		(void)fclose(erases);
 		(void)usleep((useconds_t)erase_ms * 1000);
-	} else if ((mode & FALLOC_FL_ZERO_RANGE) != 0) {
+	}
+	if ((mode & FALLOC_FL_ZERO_RANGE) != 0) {
 		spend_writing(fd, len, "mb_per_s");
-	} else if (is_volume(fd)) {
+	} else if (erase_ms == 0 && is_volume(fd)) {
 		errno = EOPNOTSUPP;
 		return -1;
 	}

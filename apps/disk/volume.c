@@ -27,7 +27,7 @@
 #define STEP_LEN (UINT64_C(1) << 20)
 
 static int dir_fd, volume_fd;
-static int direct_fd = -1; /**< the volume again, for reads that bypass the page cache */
+static int direct_fd = -1; /**< the volume again, for I/O that bypasses the page cache */
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
@@ -56,12 +56,6 @@ static uint64_t place_of(uint64_t offset)
 	return is_device() ? CN_DEVICE_START + offset : offset;
 }
 
-static int open_uncached(int access)
-{
-	return openat(is_device() ? AT_FDCWD : dir_fd, is_device() ? cn_settings.device : "volume",
-		access | O_DIRECT | O_CLOEXEC);
-}
-
 /**
  * The page cache has to read a page before it can change a part of it. If that page has a bad
  * sector, each replay of the record would end the node. Whole sectors can bypass the cache.
@@ -71,13 +65,9 @@ static int open_uncached(int access)
 static ssize_t write_sectors(const void *data, size_t len, uint64_t offset)
 {
 	_Alignas(CN_VOLUME_BLOCK_LEN) uint8_t sectors[CN_VOLUME_BLOCK_LEN];
-	const int fd = open_uncached(O_WRONLY);
-	ssize_t n = -1;
+	const ssize_t n =
+		pwrite(direct_fd, memcpy(sectors, data, len), len, (off_t)place_of(offset));
 
-	if (fd >= 0) {
-		n = pwrite(fd, memcpy(sectors, data, len), len, (off_t)place_of(offset));
-		(void)close(fd);
-	}
 	errno = EIO;
 	return n;
 }
@@ -162,14 +152,21 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 	return true;
 }
 
-/** Where the file system has no direct I/O, cn_volume_read_medium() relies on its eviction. */
+/**
+ * The name in device= may lead to another device by now, so it is not used again. Where the file
+ * system has no direct I/O, cn_volume_read_medium() relies on its eviction.
+ */
 static void open_direct(void)
 {
+	char link[32];
+
 	if (direct_fd >= 0) {
 		(void)close(direct_fd);
 	}
-	direct_fd = open_uncached(O_RDONLY);
-	cn_disk_require(direct_fd >= 0 || errno == EINVAL, "open the volume");
+	(void)snprintf(link, sizeof link, "/proc/self/fd/%d", volume_fd);
+	direct_fd = openat(dir_fd, is_device() ? link : "volume", O_RDWR | O_DIRECT | O_CLOEXEC);
+	cn_disk_require(direct_fd >= 0 || errno == EINVAL,
+		is_device() ? "open the device through /proc/self/fd" : "open the volume");
 }
 
 /**

@@ -5,14 +5,15 @@ cannot write zeros. programs/bad_volume.c models them."""
 
 import errno
 import os
+import pathlib
 import select
 
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_equal
-from media import Model
-from nbd_disk import NODES, connect, everywhere, expect_end, part
+from checks import expect, expect_equal, expect_safe
+from media import Media, Model
+from nbd_disk import NODES, connect, everywhere, expect_end, loop_device, part
 
 MIB, PAGE = 1 << 20, 4096
 SIZE = 64 * MIB
@@ -97,6 +98,24 @@ def clients_read_a_bad_sector(disk, args):
     connect(disk, 2).expect(BAD[1], content[BAD[1]:])
 
 
+def the_name_leads_to_another_device(disk, args):
+    """A write at a bad sector has to bypass the page cache, and must still reach the volume."""
+    link, other = (pathlib.Path(disk.cluster.dir, name) for name in ("link", "other"))
+    with Media(disk) as media, loop_device(other, SIZE + MIB) as other_device:
+        media.device(1, 512, writes_zeros=False, discards=False)
+        link.symlink_to(media.volumes[1])
+        disk.parameters[1] = [f"device={link}"]
+        model = Model(disk, args.build, media.volumes)
+        disk.start(*NODES)
+        client = connect(disk, 1)
+        link.unlink()
+        link.symlink_to(other_device)
+        model.set("bad_sector", MIB + 512, [1])
+        client.write(512, b"x" * 512)
+        expect_safe(b"x" not in other.read_bytes(), "the other device was written")
+        everywhere(disk, 0, bytes(512) + b"x" * 512)
+
+
 def requests_pass_a_long_trim(disk, args):
     """It begins in a hole, where it is fast. It cannot end before the test lifts the limit, or half
     a minute has passed."""
@@ -136,4 +155,5 @@ def a_long_write_spares_a_later_one(disk, args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
         both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
+        the_name_leads_to_another_device,
         requests_pass_a_long_trim, a_long_write_spares_a_later_one)])

@@ -90,34 +90,50 @@ static void write_all(const void *data, size_t len, uint64_t offset)
 	}
 }
 
-/** Logs the first unreadable block of a range, unless it is the same as last time. Keeps errno. */
-static void report_unreadable(uint64_t offset, uint64_t end)
+/** Reads as pread() does, behind the page cache where the file system allows that. */
+static ssize_t read_direct(void *buf, size_t len, uint64_t offset)
+{
+	const off_t from = (off_t)place_of(offset);
+	const ssize_t n = direct_fd >= 0 ? pread(direct_fd, buf, len, from) : -1;
+
+	return direct_fd < 0 || (n < 0 && errno == EINVAL) ? pread(volume_fd, buf, len, from) : n;
+}
+
+/**
+ * The page cache reads up to megabytes as one unit, and fails for all of it if one sector is bad.
+ * So this reads within one block behind the cache. It logs a bad block, unless it did so last time.
+ */
+static ssize_t read_block(void *buf, size_t len, uint64_t offset)
 {
 	static _Atomic uint64_t reported = UINT64_MAX;
+	_Alignas(CN_VOLUME_BLOCK_LEN) uint8_t block[CN_VOLUME_BLOCK_LEN];
+	const size_t skip = offset % sizeof block;
+	const ssize_t n = read_direct(block, sizeof block, offset - skip);
 	const int error = errno;
-	uint8_t block[CN_VOLUME_BLOCK_LEN];
+	uint64_t bad = offset - skip;
 
-	offset -= offset % sizeof block;
-	while (offset < end &&
-		pread(volume_fd, block, sizeof block, (off_t)place_of(offset)) == sizeof block) {
-		offset += sizeof block;
+	if (n >= 0) {
+		len = (size_t)n > skip ? cn_disk_min(len, (size_t)n - skip) : 0;
+		memcpy(buf, block + skip, len);
+		return (ssize_t)len;
 	}
-	if (offset >= end) {
-		nbdkit_error("%s: a read of the volume has failed once: %s; check the medium",
-			cn_settings.dir, strerror(error));
-	} else if (atomic_exchange(&reported, offset) != offset) {
+	if (atomic_exchange(&reported, bad) != bad) {
+		while ((bad + 512) % sizeof block != 0 && read_direct(block, 512, bad) == 512) {
+			bad += 512;
+		}
 		nbdkit_error("%s: cannot read the %zu bytes at %" PRIu64
 			     " of the disk (sector %" PRIu64
 			     " of the %s): %s; this node fills no other until a client writes or "
 			     "trims them, or the medium is replaced",
-			cn_settings.dir, sizeof block, offset, place_of(offset) / 512,
+			cn_settings.dir, sizeof block, offset - skip, place_of(bad) / 512,
 			is_device() ? "device" : "volume", strerror(error));
 	}
 	errno = error;
+	return -1;
 }
 
 /** Reads as pread() does. What is deferred reads as zeros, whatever the medium still has. */
-static ssize_t read_part(void *buf, size_t len, uint64_t offset)
+static ssize_t read_part(void *buf, size_t len, uint64_t offset, bool is_direct)
 {
 	const size_t idx = offset / STEP_LEN;
 	bool is_deferred;
@@ -130,24 +146,31 @@ static ssize_t read_part(void *buf, size_t len, uint64_t offset)
 		memset(buf, 0, len);
 		return (ssize_t)len;
 	}
-	return pread(volume_fd, buf, len, (off_t)place_of(offset));
+	return is_direct ? read_block(buf, len, offset)
+			 : pread(volume_fd, buf, len, (off_t)place_of(offset));
 }
 
 /** A read that meets a bad sector first returns what lies before it, so only 0 is the end. */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
-	for (size_t done = 0; done < len;) {
-		const ssize_t n = read_part((uint8_t *)buf + done, len - done, offset + done);
+	int cache_error = 0;
 
-		if (n < 0) {
-			report_unreadable(offset + done, offset + len);
+	for (size_t done = 0; done < len;) {
+		const ssize_t n = read_part(
+			(uint8_t *)buf + done, len - done, offset + done, cache_error != 0);
+
+		if (n > 0) {
+			done += (size_t)n;
+		} else if (n < 0 && cache_error == 0) {
+			cache_error = errno;
+		} else {
+			errno = n < 0 ? errno : 0;
 			return false;
 		}
-		if (n == 0) {
-			errno = 0;
-			return false;
-		}
-		done += (size_t)n;
+	}
+	if (cache_error != 0) {
+		nbdkit_error("%s: a read of the volume has failed once: %s; check the medium",
+			cn_settings.dir, strerror(cache_error));
 	}
 	return true;
 }
@@ -183,10 +206,7 @@ const void *cn_volume_read_medium(size_t len, uint64_t offset)
 	ssize_t n;
 
 	(void)posix_fadvise(volume_fd, from, (off_t)span, POSIX_FADV_DONTNEED); /* only advice */
-	n = direct_fd >= 0 ? pread(direct_fd, buf, span, from) : -1;
-	if (direct_fd < 0 || (n < 0 && errno == EINVAL)) {
-		n = pread(volume_fd, buf, span, from);
-	}
+	n = read_direct(buf, span, offset - skip);
 	errno = n < 0 ? errno : ENODATA;
 	return n >= (ssize_t)(skip + len) ? buf + skip : NULL;
 }

@@ -5,6 +5,7 @@ import contextlib
 import errno
 import fcntl
 import itertools
+import mmap
 import os
 import pathlib
 import shutil
@@ -97,23 +98,44 @@ class Media(contextlib.ExitStack):
         run(f"mkfs.{kind}", *MKFS[kind], image)
         return ["-o", "loop", image]
 
-    def file(self, node, kind):
-        """The node's directory is a file system of this kind."""
+    def file(self, node, kind, device=None):
+        """The node's directory is a file system of this kind, or the one on the device."""
         os.mkdir(self.disk.dir(node))
-        done = self.disk.cluster.run(node, ["mount", *self.mount_arguments(node, kind),
-                                            self.disk.dir(node)], check=False)
+        source = [device] if device else self.mount_arguments(node, kind)
+        done = self.disk.cluster.run(node, ["mount", *source, self.disk.dir(node)], check=False)
         if "unknown filesystem type" in done.stderr:
             raise vsrun.NotRun(done.stderr)
         expect(done.returncode == 0, done.stderr)
         self.volumes[node] = self.disk.file(node, "volume")
 
-    def device(self, node, sector, writes_zeros, discards):
-        """The node's volume is a loop device with these properties."""
+    def mount_backing(self, node, kind):
         folder = pathlib.Path(self.disk.cluster.dir, f"backing{node}")
         folder.mkdir()
-        run("mount", *self.mount_arguments(node, BACKING[writes_zeros, discards]), folder)
+        run("mount", *self.mount_arguments(node, kind), folder)
         self.callback(run, "umount", "--lazy", folder)
         self.backings[node] = folder / "device"
+
+    def fragile_file(self, node):
+        """The node's directory is ext4, on a device whose blocks Btrfs keeps with checksums."""
+        self.mount_backing(node, "btrfs")
+        name = self.enter_context(loop_device(self.backings[node], 512 * MIB, 4096))
+        run("losetup", "--direct-io=on", name)
+        run("mkfs.ext4", "-q", name)
+        self.file(node, "ext4", name)
+
+    def make_unreadable(self, node, offset):
+        """Damages a block of a fragile file, so that reads fail until it is written again."""
+        mark = os.urandom(4096)
+        with open(self.volumes[node], "r+b") as f:
+            os.pwrite(f.fileno(), mark, offset)
+        self.drop_caches()
+        with open(os.path.join(self.disk.cluster.dir, f"image{node}"), "r+b") as f, \
+                mmap.mmap(f.fileno(), 0) as image:
+            image[image.find(mark, 0)] ^= 1
+
+    def device(self, node, sector, writes_zeros, discards):
+        """The node's volume is a loop device with these properties."""
+        self.mount_backing(node, BACKING[writes_zeros, discards])
         is_limited = writes_zeros and not discards
         which = self.enter_context(private_loop_device()) if is_limited else "--find"
         name = self.enter_context(

@@ -52,8 +52,12 @@ class Client:
     def write(self, offset, data, error=0):
         self.request(WRITE, offset, error, data=data)
 
-    def read(self, offset, length):
-        self.request(READ, offset, length=length)
+    def read(self, offset, length, may_fail=0):
+        """Returns None if it ends with the error number `may_fail`."""
+        self.send(READ, offset, length)
+        if (error := self.error()) != 0:
+            expect_equal(f"the error of a read at {offset}", error, may_fail)
+            return None
         return self._receive(length)
 
     def expect(self, offset, data):

@@ -64,7 +64,8 @@ def both_donors_have_a_bad_sector(disk, args):
     damage(model)
     disk.start(3)
     for node, page in BAD.items():
-        vsrun.wait_for(lambda n=node, p=page: f"{PAGE} bytes at {p} " in disk.errors(n), 90,
+        text = f"{PAGE} bytes at {page} of the disk (sector {page // 512 + 1} of"
+        vsrun.wait_for(lambda n=node, t=text: t in disk.errors(n), 90,
                        f"node {node} does not name its sector")
     disk.kill_servers(1)
     disk.start(1)

@@ -6,6 +6,7 @@ page cache can show something else, so these tests read behind it."""
 import errno
 import os
 import random
+import re
 
 import harness  # noqa: F401
 import nbd_client as nbd
@@ -14,7 +15,7 @@ from checks import expect, expect_equal, expect_safe
 from media import MIB, Media, Model
 from nbd_disk import NODES, connect, everywhere, part
 
-SIZE, HANG_SIZE, PAGE, PART_MAX = 4 * MIB, 16 * MIB, 4096, MIB // 4
+SIZE, LARGE, PAGE, PART_MAX = 4 * MIB, 16 * MIB, 4096, MIB // 4
 CHANGES = (nbd.WRITE, 0), (nbd.TRIM, 0), (nbd.ZERO, 0), (nbd.ZERO, nbd.NO_HOLE)
 TOTEM = {"token": 3000, "token_coefficient": 0}
 
@@ -70,6 +71,27 @@ def a_start_reads_the_medium(disk, _args):
             connect(disk, 2).expect(0, b"stored")
 
 
+def a_bad_sector_behind_the_cache(disk, _args):
+    """While a client reads on and on, Linux reads ever more pages as one, which fail together."""
+    bad, content = 11 * MIB + 37 * PAGE, bytearray(os.urandom(LARGE))
+    with Media(disk) as media:
+        media.fragile_file(2)
+        disk.start(*NODES)
+        client, reader = connect(disk, 1), connect(disk, 2, b"readonly")
+        client.write(0, content)
+        everywhere(disk, 0, content)
+        media.make_unreadable(2, bad)
+        failed = []
+        for place in range(0, LARGE, 16 * PAGE):
+            if reader.read(place, 16 * PAGE, errno.EIO) != content[place:place + 16 * PAGE]:
+                failed.append(place)
+        expect_equal("the blocks that the log names",
+                     re.findall(r"bytes at (\d+) ", disk.errors(2)), [str(bad)])
+        expect_equal("the reads that failed", failed, [bad - bad % (16 * PAGE)])
+        client.write(bad, content[bad:bad + PAGE])
+        everywhere(disk, 0, content)
+
+
 def random_range(rng):
     """Each end is at a byte, a sector, a page or a larger block."""
     def aligned(place):
@@ -111,7 +133,7 @@ def hang_and_succeed(disk, rng, model, content, request):
     the content."""
     command, flags = request
     first, second = rng.sample(NODES, 2)
-    start, end = rng.randrange(2 * MIB), HANG_SIZE - rng.randrange(2 * MIB)
+    start, end = rng.randrange(2 * MIB), LARGE - rng.randrange(2 * MIB)
     new = rng.randbytes(end - start) if command == nbd.WRITE else bytes(end - start)
     hung, watcher = connect(disk, first), connect(disk, first, b"readonly")
     model.set("mb_per_s", rng.choice((8, 16, 32)))
@@ -120,7 +142,7 @@ def hang_and_succeed(disk, rng, model, content, request):
         new = content[start:end]
     vsrun.wait_for(lambda: watcher.read(start, 16) == new[:16], 60, "the request does not begin")
     successor = connect(disk, second)
-    places = sorted(rng.sample(range(0, HANG_SIZE, PAGE), 4))
+    places = sorted(rng.sample(range(0, LARGE, PAGE), 4))
     # A write's further parts may change what was read, so that an exclusive disk is refused.
     if command != nbd.WRITE:
         successor.read(rng.choice(places), PAGE)
@@ -135,9 +157,9 @@ def hang_and_succeed(disk, rng, model, content, request):
     model.set("mb_per_s", None)
     if (error := hung.error()) != 0:
         expect_equal("the hung request, and its error", (command, error), (nbd.WRITE, errno.EPERM))
-    found = watcher.read(0, HANG_SIZE)
+    found = watcher.read(0, LARGE)
     allowed = [content[:start] + new + content[end:], *[content] * (error != 0)]
-    for place in range(0, HANG_SIZE, PAGE):
+    for place in range(0, LARGE, PAGE):
         page, others = found[place:place + PAGE], [c[place:place + PAGE] for c in allowed]
         if place in written:
             others = [written[place], *others * under_way[place]]
@@ -160,7 +182,7 @@ def random_hangs(disk, args, media):
             disk.parameters.setdefault(node, []).append(f"exclusive={exclusive}")
         disk.start(*NODES)
         for request in requests:
-            content = bytearray(rng.randbytes(HANG_SIZE))
+            content = bytearray(rng.randbytes(LARGE))
             connect(disk, 1).write(0, content)
             hang_and_succeed(disk, rng, model, content, request)
             media.drop_caches()
@@ -177,7 +199,7 @@ def random_part(name, give, kinds, play=random_requests):
                 give(media, node, *kind)
             play(disk, args, media)
 
-    size = SIZE if play is random_requests else HANG_SIZE
+    size = SIZE if play is random_requests else LARGE
     return f"{play.__name__.replace('_', ' ')} on {name}", part(run, size, (), totem=TOTEM)[1]
 
 
@@ -199,7 +221,7 @@ def main():
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             zeros_within_a_page, the_check_reads_the_medium,
             *[a_start_reads_the_medium] * args.full)),
-        *short, *long * args.full])
+        part(a_bad_sector_behind_the_cache, LARGE, (), totem=TOTEM), *short, *long * args.full])
 
 
 if __name__ == "__main__":

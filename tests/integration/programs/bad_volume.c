@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -59,9 +60,14 @@ static off_t bad_page(int fd, size_t len, off_t offset)
 /** As in Linux, a buffered read returns what lies before the bad page. */
 EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
 {
+	const bool is_direct = (fcntl(fd, F_GETFL) & O_DIRECT) != 0;
 	const off_t page = bad_page(fd, nbytes, offset);
 
-	if (page >= 0 && (page <= offset || (fcntl(fd, F_GETFL) & O_DIRECT) != 0)) {
+	if (page >= 0 && is_direct && offset + (off_t)nbytes <= setting(fd, "bad_sector")) {
+		memset(buf, 0, nbytes); /* the real sectors may be longer */
+		return (ssize_t)nbytes;
+	}
+	if (page >= 0 && (page <= offset || is_direct)) {
 		errno = EIO;
 		return -1;
 	}

@@ -20,4 +20,4 @@ SECTIONS = {section.name: section for section in (
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
     replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,
-    examples.DISK, bulk_replica.SECTION, sharing.WRITES)}
+    examples.DISK, examples.MKFS, bulk_replica.SECTION, sharing.WRITES)}

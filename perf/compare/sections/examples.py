@@ -14,7 +14,7 @@ from console import Console, final_states
 from cpg_load import THREE
 from faults import VOTES
 from machine import peak_mb
-from nbd_disk import Disk
+from nbd_disk import Disk, connect
 from results import Figures
 from section import BASELINE, CORONET, Ratio, Run, Section, Skipped, Void
 from testbed import Setup, Testbed, split_batches
@@ -75,6 +75,32 @@ def disk(run: Run) -> None:
                     disk_turn(run, system, build)
     except vsrun.NotRun as reason:
         raise Skipped(f"it {reason}") from None
+
+
+def make_file_system(replicated: Disk) -> Figures:
+    """nbdfuse shows the disk as a file, and passes the discards of mkfs on as trims."""
+    folder = Path(replicated.cluster.dir, "fuse")
+    folder.mkdir()
+    with subprocess.Popen(["nbdfuse", folder, replicated.uri(1)]) as fuse:
+        try:
+            vsrun.wait_for((folder / "nbd").exists, 60, "nbdfuse does not start")
+            began = time.monotonic()
+            subprocess.run(["mkfs.ext4", "-q", "-F", folder / "nbd"], check=True)
+            return {"[ms]": (time.monotonic() - began) * 1e3}
+        finally:
+            if subprocess.run(["umount", folder], check=False).returncode != 0:
+                fuse.terminate()
+
+
+def mkfs(run: Run) -> None:
+    for _ in run.turns():
+        for system, build in run.builds().items():
+            os.sync()
+            with tempfile.TemporaryDirectory(dir=run.options.dir) as folder, \
+                    Disk(build, 512 << 30, folder) as replicated:
+                replicated.start(*THREE)
+                connect(replicated, 1).write(0, b"\0")  # waits until the group serves
+                run.record("mkfs.ext4 on 512 GiB", system, partial(make_file_system, replicated))
 
 
 def one_transfer(bed: Testbed, program: str, mebibytes: int, rate: int) -> dict[str, Figures]:
@@ -138,5 +164,8 @@ DISK = Section("disk", "fio on the replicated disk, beside nbdkit's file plugin"
                {"file": "file plugin", BASELINE: "baseline", CORONET: "replicated"},
                (Ratio("replicated is", other="file"),
                 Ratio("against the baseline", other=BASELINE)))
+MKFS = Section("mkfs", "a file system is made on a large replicated disk", mkfs, 30,
+               {BASELINE: "baseline", CORONET: "Coronet"},
+               (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)
 TRANSFER = Section("transfer", "a state transfer whose donor is killed halfway", transfer, 25,
                    {system: f"{rate:,} writes/s" for system, rate in WRITE_RATES.items()})

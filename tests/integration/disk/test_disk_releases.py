@@ -8,9 +8,11 @@ import os
 import subprocess
 
 import harness
+import nbd_client as nbd
 import vsrun
 from checks import expect_safe
-from nbd_disk import NODES, part
+from media import Model
+from nbd_disk import NODES, connect, everywhere, part
 from volumes import MIB, Volumes
 
 SIZE = 8 * MIB
@@ -62,6 +64,21 @@ def there_and_back(disk, args, commit, on_devices):
         volumes.expect_alarms(1, len(on_devices), 0)
 
 
+def three_releases_share_erases(disk, args):
+    """No medium can erase. 0.8.0 sends a trim in steps, and only today's plugin defers zeros."""
+    disk.plugins = {1: plugin_of("05b5bbc3", disk, args), 2: plugin_of("9c7b3f45", disk, args)}
+    Model(disk, args.build)
+    disk.start(*NODES)
+    for node in NODES:
+        client = connect(disk, node)
+        for command, flags in (nbd.TRIM, 0), (nbd.ZERO, nbd.NO_HOLE):
+            client.write(0, b"x" * SIZE)
+            client.request(command, 512, length=SIZE - 1024, flags=flags)
+            client.write(MIB, b"y")
+            content = (b"x" * 512).ljust(MIB, b"\0") + b"y".ljust(SIZE - MIB - 512, b"\0")
+            everywhere(disk, 0, content + b"x" * 512)
+
+
 def release_0_7_0(disk, args):
     there_and_back(disk, args, "05b5bbc3", [2])
 
@@ -80,7 +97,8 @@ def release_0_4_0(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    releases = [release_0_7_0, release_0_5_0, *[release_0_6_0, release_0_4_0] * args.full]
+    releases = [release_0_7_0, release_0_5_0,
+                *[release_0_6_0, release_0_4_0, three_releases_share_erases] * args.full]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])
 
 

@@ -161,18 +161,6 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 	return err == CS_OK;
 }
 
-/** A patient ring keeps a member whose path to this node alone is broken. If the same ring still
- * delivers messages, that member has not failed. */
-static bool passes_silent_members(void)
-{
-	static struct cn_status later;
-	char errbuf[256];
-
-	return status.silent.n != 0 && status.crashed.n == 0 && cn_ring_probe(WATCH) == CS_OK &&
-	       cn_pages_fetch_status(&later, errbuf, sizeof errbuf) == 0 &&
-	       later.change.at_ns == status.change.at_ns;
-}
-
 /** A member without heartbeats may have failed, although the status still counts it. */
 static enum cn_stop_answer check_ring(FILE *out)
 {
@@ -206,7 +194,6 @@ static bool attempt(
 		return false;
 	}
 	if (watch(&q->since_ns, out) && count_votes(q, out)) {
-		q->ring_runs = passes_silent_members();
 		*ret = cn_stop_check(&status, q, out);
 	}
 	if (*ret == CN_STOP_YES && !status.watches_all) {

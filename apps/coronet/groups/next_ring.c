@@ -14,9 +14,6 @@ static bool hears(const struct cn_status *s, uint32_t receiver, uint32_t sender)
 	const uint32_t to = cn_status_peer_index(s, id[receiver]);
 	const uint32_t from = cn_status_peer_index(s, id[sender]);
 
-	if (id[receiver] == s->node_id && cn_ids_has(s->silent.id, s->silent.n, id[sender])) {
-		return false;
-	}
 	return to == s->n_peers || from == s->n_peers ||
 	       (!cn_status_is_broken(s, to, from) &&
 		       (cn_status_path(s, to, from)->flags & CN_STATUS_PATH_SILENT) == 0);

@@ -175,15 +175,12 @@ enum cn_stop_answer cn_stop_check(
 	struct cn_status_ids left_out;
 	enum cn_stop_answer answer;
 
-	if (!q->ring_runs) {
-		add_nodes(&gone, &s->silent);
-	}
+	add_nodes(&gone, &s->silent);
 	left_out = cn_next_ring_left_out(s, q->votes, &gone, out);
 	add_nodes(&gone, &left_out);
 	add_nodes(&after.nodes, &left_out);
 	answer = check_quorum(s, &after, &gone, out);
-	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n && !q->ring_runs;
-		id++) {
+	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n; id++) {
 		(void)fprintf(out, "Node %u is not counted: %s.\n", *id,
 			cn_ids_has(s->crashed.id, s->crashed.n, *id)
 				? "its daemon crashed or was killed"

@@ -15,7 +15,6 @@ struct cn_stop_question {
 	uint32_t votes[CN_NODES_MAX]; /**< of each member, as in the status; all 0 without quorum */
 	uint32_t device_votes;        /**< of the quorum device, where it votes */
 	uint64_t since_ns; /**< earlier reports do not count: their replicas may hang by now */
-	bool ring_runs;    /**< messages still pass every member, so a silent one has not failed */
 };
 
 /**

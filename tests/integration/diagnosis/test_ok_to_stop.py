@@ -9,7 +9,7 @@ import time
 import harness  # noqa: F401
 import findings
 import vsrun
-from checks import expect, subject_is_a_pause
+from checks import expect
 from clusterconf import Knet
 from failover_run import Watched
 
@@ -61,14 +61,16 @@ def new_path(args: argparse.Namespace, transport: str | Knet) -> None:
         answers(run, 4, 3, SAFE)
 
 
-def own_path(args: argparse.Namespace) -> None:
-    """To node 3, node 1 looks like a host that has failed. But the ring still delivers messages."""
-    subject_is_a_pause("the time that a message takes")
-    with Watched(args, {"patience": "corosync"}, nodes=4) as run:
+def hidden_path(args: argparse.Namespace) -> None:
+    """Node 1 does not hear node 3, and so cannot know that this has lost node 5 too."""
+    with Watched(args, LONG, nodes=6) as run:
         run.start()
+        run.cluster.stop(6)
+        run.reach([1, 2, 3, 4, 5])
         break_path(run)
-        answers(run, 3, 3, SAFE)
-        stop(run, 3, [1, 2, 4])
+        run.cluster.cut(5, 3)
+        time.sleep(1)
+        answers(run, 1, 1, UNSAFE, "Node 3 is not counted")
 
 
 def deaf_member(args: argparse.Namespace, transport: str | Knet) -> None:
@@ -106,4 +108,5 @@ def other_timers(args: argparse.Namespace) -> None:
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         *findings.over_each_transport(lasting_path, new_path, deaf_member),
-        ("own path", own_path), ("votes to spare", votes_to_spare), ("other timers", other_timers)])
+        ("hidden path", hidden_path), ("votes to spare", votes_to_spare),
+        ("other timers", other_timers)])

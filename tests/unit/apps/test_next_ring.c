@@ -127,15 +127,12 @@ static void overdue__passing_or_with_other_timers__is_no_evidence(void **state)
 	expect(1, CN_STOP_YES, "");
 }
 
-static void silent_member__ring_runs__only_its_path_is_broken(void **state)
+static void silent_member__its_other_paths_are_unknown__it_is_not_counted(void **state)
 {
 	(void)state;
 	begin(4, 1);
 	node_of(3)->unheard_ns = CN_SEC(2);
 	expect(1, CN_STOP_NO, LOSES(2, 3) "Node 3 is not counted: no heartbeat comes from it.\n");
-	question.ring_runs = true;
-	expect(1, CN_STOP_YES, "");
-	expect(4, CN_STOP_NO, LEAVES(3) "it is not heard by node 1.\n" LOSES(2, 3));
 }
 
 static void left_out__has_a_replica__it_is_no_copy(void **state)
@@ -169,7 +166,7 @@ int main(void)
 		cmocka_unit_test(broken_path__votes_to_spare__yes_and_the_rule_names_the_loser),
 		cmocka_unit_test(deaf_member__within_the_patience__only_it_may_stop),
 		cmocka_unit_test(overdue__passing_or_with_other_timers__is_no_evidence),
-		cmocka_unit_test(silent_member__ring_runs__only_its_path_is_broken),
+		cmocka_unit_test(silent_member__its_other_paths_are_unknown__it_is_not_counted),
 		cmocka_unit_test(left_out__has_a_replica__it_is_no_copy),
 	};
 

@@ -472,12 +472,14 @@ cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 
 bool cn_conn_has_backlog(struct cn_conn *c)
 {
-	uint64_t room;
+	struct cn_conn_common *s = c->common;
+	bool has_backlog;
 
 	lock_submit(c);
-	room = cn_spsc_var_room(&c->common->submit);
-	cn_lock_release(&c->common->submit_lock);
-	return room != c->common->submit.cap;
+	has_backlog = s->submit.head != s->call_pos + CN_SPSC_VAR_BYTES(0) &&
+		      cn_spsc_var_room(&s->submit) != s->submit.cap;
+	cn_lock_release(&s->submit_lock);
+	return has_backlog;
 }
 
 /*

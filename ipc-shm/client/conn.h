@@ -133,7 +133,7 @@ CN_MUST_CHECK cs_error_t cn_conn_call(
  */
 CN_MUST_CHECK cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r);
 
-/** @return true if the daemon has not yet sent or handled all requests. @role any */
+/** @return true if requests wait in the queue, and the last is no call. @role any */
 bool cn_conn_has_backlog(struct cn_conn *c);
 
 /**

@@ -18,28 +18,38 @@ static uint32_t count_pending(struct cn_client *c)
 	return c->barriers.n;
 }
 
-bool cn_barrier_has_room(struct cn_client *c)
-{
-	return count_pending(c) < CN_BARRIERS_MAX - 1; /* the last is for the client's end */
-}
-
 void cn_barrier_add(struct cn_client *c, uint64_t upto)
 {
 	struct cn_desk *d = c->desk;
-	struct cn_barriers *b = &c->barriers;
+	const uint32_t n = count_pending(c);
 
-	if (upto <= c->send) {
+	if (upto <= (n != 0 ? nth(c, n - 1)->upto : c->send)) {
 		return;
 	}
 	/* Barriers of one client with no other ticket between them are one. */
-	if (b->n == 0 || nth(c, b->n - 1)->ticket != d->tickets) {
-		cn_assert(b->n < CN_BARRIERS_MAX);
-		nth(c, b->n++)->ticket = ++d->tickets;
+	if (n == 0 || (nth(c, n - 1)->ticket != d->tickets && n < CN_BARRIERS_MAX)) {
+		nth(c, c->barriers.n++)->ticket = ++d->tickets;
 	}
-	nth(c, b->n - 1)->upto = upto;
+	nth(c, c->barriers.n - 1)->upto = upto;
 	if (cn_list_empty(&c->ordered)) {
 		cn_list_add_tail(&d->ordered, &c->ordered);
 	}
+}
+
+void cn_barrier_call(struct cn_client *c, uint64_t upto)
+{
+	const struct cn_desk *d = c->desk;
+
+	for (uint32_t i = 0; i < d->conf.n_clients && c->batches != NULL; i++) {
+		struct cn_client *other = d->slots[i];
+
+		if (other != NULL && other != c && other->pid == c->pid && !other->deaf &&
+			!other->gone) {
+			cn_barrier_add(other,
+				other->scan + cn_spsc_var_pending(&other->submit, other->scan));
+		}
+	}
+	cn_barrier_add(c, upto);
 }
 
 uint64_t cn_barrier_oldest(struct cn_desk *d)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The order between the messages of different clients. Clients take turns, and short messages pass
- * long ones. But Corosync has one queue for all, and programs rely on it: what a client has
+ * long ones. But Corosync has one queue for all, and programs rely on it: what a process has
  * submitted before it waited for an answer, or before it ended, precedes whatever any client
  * submits afterwards. Such a place in a submit queue is a *barrier*.
  *
@@ -12,9 +12,9 @@
 #ifndef CN_BARRIER_H
 #define CN_BARRIER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
+/** A client's further barriers extend its last one, since a call must return in a stalled ring. */
 #define CN_BARRIERS_MAX 128u
 #define CN_BARRIER_NONE UINT64_MAX
 
@@ -34,10 +34,10 @@ struct cn_barriers {
 	struct cn_barrier queue[CN_BARRIERS_MAX];
 };
 
-/** @return false if the client's next request has to wait for lack of room @role owner */
-bool cn_barrier_has_room(struct cn_client *c);
 /** Orders a client's messages before the cursor `upto` ahead of all later ones. @role owner */
 void cn_barrier_add(struct cn_client *c, uint64_t upto);
+/** The same for a call that is answered, and for all clients of its process. @role owner */
+void cn_barrier_call(struct cn_client *c, uint64_t upto);
 /** @return the lowest ticket of a barrier that delays others, or CN_BARRIER_NONE @role owner */
 uint64_t cn_barrier_oldest(struct cn_desk *d);
 /** @return the cursor up to which a client may send while that ticket is the oldest @role owner */

@@ -5,6 +5,7 @@
  * sent: parts of it may be in frames. Only short messages of other clients pass it. No message
  * passes a barrier (barrier.h).
  */
+#include "ipc-shm/proto/request.h"
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
 #include "ipc-shm/server/port.h"
@@ -15,8 +16,6 @@
 /** Bytes that a client sends before the next has its turn, and the most that it may owe. */
 #define QUANTUM  (64 * 1024)
 #define DEBT_MAX (16 * QUANTUM)
-/** Clients with at most so many bytes to send pass one that has more. Floods take turns instead. */
-#define SPARSE_MAX (16u * 1024u)
 /** What reports that are not built yet count for in the backlog [bytes]: one frame. */
 #define REPORT_BYTES 256u
 
@@ -217,7 +216,8 @@ struct interleaved {
 /* Clients that were held back resume in order, or those that pass would use up a group's credit. */
 static bool may_pass(const struct cn_client *c)
 {
-	return c->batches != NULL && !c->awaits_turn && cn_intake_backlog(c) <= SPARSE_MAX;
+	return c->batches != NULL && !c->awaits_turn &&
+	       cn_intake_backlog(c) <= CN_REQ_CPG_SPARSE_MAX;
 }
 
 /* A call of outgoing() cannot be taken back, so this has to be known before. */
@@ -257,7 +257,7 @@ bool cn_desk_interleave(void *desk, struct cn_batch_space *space)
 	struct interleaved f = {.space = space, .budget = PASS_MAX};
 	const uint64_t oldest = oldest_barrier(d);
 
-	if (d->cur == NULL || cn_intake_backlog(d->cur) <= SPARSE_MAX) {
+	if (d->cur == NULL || cn_intake_backlog(d->cur) <= CN_REQ_CPG_SPARSE_MAX) {
 		return false;
 	}
 	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->ready, ready) {

@@ -50,12 +50,6 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 	return true;
 }
 
-static enum cn_take ask_service(struct cn_client *c, const struct cn_request *req)
-{
-	return c->barriers.n == 0 || cn_barrier_has_room(c) ? c->ops->request(c->svc, c, req)
-							    : CN_TAKE_WAIT;
-}
-
 /** @return type and flags in one word. The requests of a batch have the same. */
 static uint32_t kind_of(uint16_t type, uint16_t flags)
 {
@@ -179,7 +173,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			memcpy(c->copy, rec.data, rec.len);
 			req.body = c->copy;
 		}
-		if (!decided(c, ask_service(c, &req), at)) {
+		if (!decided(c, c->ops->request(c->svc, c, &req), at)) {
 			err = -EPROTO;
 			break;
 		}
@@ -189,7 +183,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 		}
 		/* The answer to a part of a long message does not end the client's call. */
 		if (c->replies != replies && req.type != CN_REQ_CPG_PARTIAL_MCAST && !c->gone) {
-			cn_barrier_add(c, cn_intake_is_skipped(c, at) ? at : c->scan);
+			cn_barrier_call(c, cn_intake_is_skipped(c, at) ? at : c->scan);
 		}
 		held = false;
 		c->has_sent |= req.type == CN_REQ_CPG_MCAST || req.type == CN_REQ_CPG_PARTIAL_MCAST;

@@ -31,16 +31,30 @@ def send(handle, data):
     assert result == ringprobe.CS_OK
 
 
+def fill(handle):
+    """Fills the submit queue. Returns more calls than its reserve has room for."""
+    while handle.mcast(b"-" * 1000) == ringprobe.CS_OK:
+        pass
+    return 400
+
+
 def child(lib, n_long, then, done):
     sender = member(lib)
     handle, name = sender.handle, ctypes.byref(ringprobe.Name(len(GROUP), GROUP))
     result, entries = ctypes.create_string_buffer(4096), ctypes.byref(ctypes.c_int(128))
-    for _ in range(n_long):
-        send(sender, b"L" * 200000)
+    other, long = cpgcall.Handle(lib), b"L" * 200000
+    assert other.open() == ringprobe.CS_OK
+    for _ in range(n_long - (then == "zcb")):
+        send(sender, long)
     assert ringprobe.CS_OK == {
         "local_get": lambda: lib.cpg_local_get(handle, result),
         "membership_get": lambda: lib.cpg_membership_get(handle, name, result, entries),
         "iteration": lambda: lib.cpg_iteration_initialize(handle, 2, name, result),
+        "other handle": lambda: lib.cpg_local_get(other.handle, result),
+        "zcb": lambda: lib.cpg_zcb_mcast_joined(handle, cpgcall.AGREED, long,
+                                                ctypes.c_size_t(len(long))),
+        "polls": lambda: max(lib.cpg_membership_get(handle, name, result, entries)
+                             for _ in range(fill(sender))),
         "leave": lambda: lib.cpg_leave(handle, name),
         "finalize": lambda: lib.cpg_finalize(handle),
         "exit": lambda: os._exit(0),
@@ -62,11 +76,11 @@ def main():
         os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
         assert cpgcall.Handle(lib).open() == ringprobe.CS_OK
     send(reader, b"s")
-    while len(order) <= n_long and reader.ready(60):
+    while len(order) - order.count("-") <= n_long and reader.ready(60):
         reader.dispatch()
     os.kill(pid, 9)
     os.waitpid(pid, 0)
-    print("".join(order))
+    print("".join(order).replace("-", ""))
 
 
 if __name__ == "__main__":

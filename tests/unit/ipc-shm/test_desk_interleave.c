@@ -59,6 +59,7 @@ static int setup(void **state)
 	assert_int_equal(cn_desk_service(desk, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
 	for (unsigned i = 0; i < N_CLIENTS; i++) {
 		cn_fake_client_open(&clients[i], 1ull << 32 | i, CN_SERVICE_CPG);
+		clients[i].c->pid = i;
 		cn_desk_command(desk,
 			&(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = clients[i].c});
 	}
@@ -214,26 +215,33 @@ static void barrier__of_a_third_client__stops_messages_that_pass(void **state)
 	assert_string_equal(drain(9), "Bc");
 }
 
-/** More calls than a client has barriers: it waits, and loses none. */
+static void barrier__a_call_on_another_handle__orders_the_whole_process(void **state)
+{
+	(void)state;
+	clients[FIRST].c->pid = clients[FLOODER].c->pid;
+	assert_true(cn_fake_client_put(&clients[FLOODER], CN_FAKE_SEND, "m", 1));
+	call(FIRST);
+	submit(SECOND, CN_FAKE_SEND, 'a', 10);
+	assert_string_equal(interleave(false), "");
+	assert_string_equal(drain(9), "Lma");
+}
+
+/** Beyond the limit each call is still answered, and only the order between the clients is lost. */
 static void barrier__two_clients_call_in_turn__their_messages_alternate(void **state)
 {
-	char got[1024] = "", wanted[1024] = "L";
+	char wanted[1024] = "L";
+	const char *got;
 
 	(void)state;
 	for (unsigned i = 0; i < 600; i++) {
-		const unsigned client = FIRST + i % 2;
-
 		wanted[i + 1] = (char)('a' + i % 26);
-		assert_true(cn_fake_client_put(&clients[client], CN_FAKE_SEND, &wanted[i + 1], 1));
-		assert_true(cn_fake_client_put(&clients[client], CN_FAKE_REPLY, "", 0));
-		while (clients[client].c->replies <= i / 2) {
-			if (cn_desk_poll(desk, 1) == 0) {
-				strcat(got, drain(1));
-			}
-		}
+		submit(FIRST + i % 2, CN_FAKE_SEND, wanted[i + 1], 1);
+		call(FIRST + i % 2);
+		assert_int_equal(clients[FIRST + i % 2].c->replies, i / 2 + 1);
 	}
-	assert_in_range(strlen(got), 1, 600);
-	assert_string_equal(strcat(got, drain(600)), wanted);
+	got = drain(1000);
+	assert_int_equal(strlen(got), 601);
+	assert_memory_equal(got, wanted, 2 * CN_BARRIERS_MAX);
 }
 
 static void barrier__after_each_message_of_a_flood__starves_nobody(void **state)
@@ -276,6 +284,7 @@ int main(void)
 		T(barrier__an_answer__keeps_later_messages_behind),
 		T(barrier__the_end_of_a_client__keeps_later_messages_behind),
 		T(barrier__of_a_third_client__stops_messages_that_pass),
+		T(barrier__a_call_on_another_handle__orders_the_whole_process),
 		T(barrier__two_clients_call_in_turn__their_messages_alternate),
 		T(barrier__after_each_message_of_a_flood__starves_nobody),
 		T(barrier__of_a_held_client__delays_nobody_until_it_resumes),

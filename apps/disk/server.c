@@ -146,13 +146,15 @@ static void note_termination(int number)
 /**
  * nbdkit would answer its clients with errors, which they pass on to their file systems. A lost
  * connection they can make again, and a write that has returned needs nothing of this process.
- * Nor does a deferred erase, which would hold up the last checkpoint: the next start replays it.
+ * Deferred zeros are written, since the volume may be adopted without its log. The node leaves its
+ * group before that, or the others would wait for it.
  */
 static void terminate(void)
 {
 	if (cn_nbd_server.n_clients != 0 || cn_volume_is_erasing()) {
 		cn_upgrade_leave();
 		(void)coronet_leave(cn_nbd_server.group);
+		cn_volume_finish_erases(0, UINT64_MAX);
 		_exit(0);
 	}
 	cn_nbd_server.is_ending = true;
@@ -326,6 +328,7 @@ int cn_nbd_server_start(void)
 
 void cn_nbd_server_stop(void)
 {
+	cn_volume_finish_erases(0, UINT64_MAX); /* while the replica still answers the others */
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	is_running = false;
 	pthread_mutex_unlock(&cn_nbd_server.lock);
@@ -333,4 +336,5 @@ void cn_nbd_server_stop(void)
 	pthread_join(checkpointer, NULL);
 	cn_upgrade_leave();
 	(void)coronet_leave(cn_nbd_server.group);
+	cn_volume_finish_erases(0, UINT64_MAX);
 }

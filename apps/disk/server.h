@@ -42,7 +42,7 @@ int cn_nbd_server_prepare(void);
 /** Joins the group and starts the threads, after nbdkit's fork(). @return 0 @role any */
 int cn_nbd_server_start(void);
 
-/** Ends the threads and leaves the group. @role any */
+/** Ends the threads, leaves the group, and writes the deferred zeros. @role any */
 void cn_nbd_server_stop(void);
 
 /**

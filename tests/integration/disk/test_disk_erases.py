@@ -11,7 +11,7 @@ import time
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_equal
+from checks import expect, expect_equal, expect_safe
 from media import MIB, Media, Model
 from nbd_disk import NODES, connect, everywhere, part
 
@@ -104,17 +104,14 @@ def only_the_serving_node_writes_zeros(disk, args):
 
 
 def only_the_other_nodes_write_zeros(disk, args):
-    """They serve meanwhile. Neither a kill nor a stop loses the zeros that they have deferred."""
+    """They serve meanwhile. A kill does not lose the zeros that they have deferred."""
     model = Model(disk, args.build)
     model.set("erase_ms", 1, [1])
     client = fill(disk)
     model.set("mb_per_s", 1, [2, 3])
     client.request(nbd.TRIM, 0, length=SIZE)
-    with (successor := connect(disk, 2)).socket:
-        successor.write(SIZE // 2, b"served")
+    connect(disk, 2).write(SIZE // 2, b"served")
     time.sleep(2)  # for a checkpoint that would wrongly pass the trim
-    disk.servers[2].send_signal(signal.SIGTERM)
-    expect_equal("nbdkit's status", disk.servers[2].wait(60), 0)
     disk.kill_servers(2, 3)
     for node in 2, 3:
         expect(b"x" in disk.file(node, "volume").read_bytes(), f"node {node} has waited for it")
@@ -123,6 +120,25 @@ def only_the_other_nodes_write_zeros(disk, args):
     content = bytes(SIZE // 2) + b"served".ljust(SIZE // 2, b"\0")
     vsrun.wait_for(lambda: all(disk.file(n, "volume").read_bytes() == content for n in NODES), 60,
                    "the zeros are not written unless a client asks for them")
+
+
+def a_stop_leaves_a_whole_volume(disk, args):
+    """It may be adopted without its log. Node 2 has a client when it stops, and node 3 has none."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1, [1])
+    client = fill(disk)
+    model.set("zeros_mb_per_s", 20, [2, 3])
+    client.request(nbd.TRIM, 0, length=SIZE)
+    readers = {node: connect(disk, node, b"readonly") for node in (2, 3)}
+    for reader in readers.values():
+        reader.expect(SIZE - 1, b"\0")
+    readers[3].socket.close()
+    for node in readers:
+        disk.servers[node].send_signal(signal.SIGTERM)
+    for node in readers:
+        expect_equal("nbdkit's status", disk.servers[node].wait(60), 0)
+        expect_safe(b"x" not in disk.file(node, "volume").read_bytes(),
+                    f"the volume of node {node} has erased data")
 
 
 def the_log_leaves_space_free(disk, args):
@@ -148,7 +164,7 @@ def main():
     vsrun.parts(args, [
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
-            only_the_other_nodes_write_zeros,
+            only_the_other_nodes_write_zeros, a_stop_leaves_a_whole_volume,
             *[hung_zeros_spare_their_successor, the_log_leaves_space_free] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (
             a_large_disk_is_trimmed, each_erase_is_slow,

@@ -34,7 +34,8 @@ static bool is_new; /**< this run has made the volume */
 /** Found out at the start, since FALLOC_FL_ZERO_RANGE does not fail then: Linux writes zeros. */
 static bool device_cannot_erase;
 
-enum step { STEP_DONE, STEP_TRIM, STEP_ALLOCATE, STEP_RUNNING };
+/** What is left to do in a step. STEP_RUNNING is added while a thread writes its zeros. */
+enum step { STEP_DONE = 0, STEP_TRIM = 1, STEP_ALLOCATE = 2, STEP_RUNNING = 4 };
 
 /** The erases that are applied, but not yet on the medium. No I/O is done under the lock. */
 static struct deferred {
@@ -311,9 +312,12 @@ static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_w
 {
 	int error;
 
+	/* Even a refused fallocate() waits for the range's writeback, as of an earlier erase. */
+	if (device_cannot_erase && !may_write) {
+		return false;
+	}
 	if (is_device() && how == STEP_ALLOCATE) {
-		return (may_write || !device_cannot_erase) &&
-		       erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
+		return erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
 	}
 	if (!erase(offset, len, FALLOC_FL_PUNCH_HOLE, may_write)) {
 		return false;
@@ -329,20 +333,13 @@ static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_w
 	return true;
 }
 
-/** Waits until no thread runs this step, and sets it. @return what it was */
-static enum step exchange_step(size_t idx, enum step step)
+static void store_step(size_t idx, unsigned step)
 {
-	enum step old;
-
-	while ((old = deferred.steps[idx]) == STEP_RUNNING) {
-		pthread_cond_wait(&deferred.step_ended, &deferred.lock);
-	}
+	deferred.n_open += (size_t)(step != STEP_DONE) - (deferred.steps[idx] != STEP_DONE);
 	deferred.steps[idx] = (uint8_t)step;
-	deferred.n_open += (size_t)(step != STEP_DONE) - (old != STEP_DONE);
-	return old;
 }
 
-/** Sets the steps from `offset` to `end`, which are multiples of STEP_LEN. */
+/** Sets the whole steps in a range. It waits for no running step, since requests would wait too. */
 static void set_steps(uint64_t offset, uint64_t end, enum step step)
 {
 	const size_t n = end / STEP_LEN;
@@ -354,8 +351,8 @@ static void set_steps(uint64_t offset, uint64_t end, enum step step)
 		memset(deferred.steps + deferred.n_steps, STEP_DONE, n - deferred.n_steps);
 		deferred.n_steps = n;
 	}
-	for (size_t i = offset / STEP_LEN; i < n; i++) {
-		(void)exchange_step(i, step);
+	for (size_t i = (offset + STEP_LEN - 1) / STEP_LEN; i < n; i++) {
+		store_step(i, step | (deferred.steps[i] & STEP_RUNNING));
 	}
 	pthread_mutex_unlock(&deferred.lock);
 }
@@ -365,16 +362,19 @@ void cn_volume_finish_erases(uint64_t offset, uint64_t len)
 	pthread_mutex_lock(&deferred.lock);
 	for (size_t i = offset / STEP_LEN;
 		deferred.n_open != 0 && i < deferred.n_steps && i * STEP_LEN < offset + len; i++) {
-		const enum step step = exchange_step(i, STEP_RUNNING);
+		enum step step;
 
+		while ((step = deferred.steps[i]) & STEP_RUNNING) {
+			pthread_cond_wait(&deferred.step_ended, &deferred.lock);
+		}
 		if (step != STEP_DONE) {
+			store_step(i, STEP_RUNNING);
 			pthread_mutex_unlock(&deferred.lock);
 			(void)clear_range(i * STEP_LEN, STEP_LEN, step, true);
 			pthread_mutex_lock(&deferred.lock);
+			store_step(i, deferred.steps[i] - STEP_RUNNING);
 			pthread_cond_broadcast(&deferred.step_ended);
 		}
-		deferred.steps[i] = STEP_DONE;
-		deferred.n_open--;
 	}
 	pthread_mutex_unlock(&deferred.lock);
 }
@@ -482,8 +482,8 @@ bool cn_volume_has_space(uint64_t offset, uint64_t len)
 
 void cn_volume_resize(uint64_t size)
 {
-	cn_volume_finish_erases(size, 0); /* the step in which the volume will end, if any */
 	set_steps(size, deferred.n_steps * STEP_LEN, STEP_DONE);
+	cn_volume_finish_erases(size, UINT64_MAX - size); /* a step that runs, or is cut in two */
 	if (!is_device()) {
 		cn_disk_require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");
 		return;

@@ -74,6 +74,24 @@ def the_successor_has_an_exclusive_disk(disk, args):
     everywhere(disk, 0, b"taken".ljust(SIZE, b"\0"))
 
 
+def a_second_erase_holds_up_nobody(disk, args):
+    """The successor sends the trim again. A write in the range's last MiB ends before either."""
+    model = Model(disk, args.build)
+    hung = fill(disk)
+    begin_slow_erase(disk, model, hung)
+    successor, other = connect(disk, 2), connect(disk, 3)
+    with open(disk.file(2, "volume"), "rb") as volume:
+        vsrun.wait_for(lambda: os.pread(volume.fileno(), 1, 0) == b"\0", 60, "no zeros are written")
+    other.write(SIZE - 512, b"early")
+    successor.send(nbd.TRIM, 0, length=SIZE)
+    vsrun.wait_for(lambda: other.read(SIZE - 512, 5) == bytes(5), 60, "the trim is not applied")
+    other.write(SIZE - 512, b"later")
+    expect(b"x" in disk.file(2, "volume").read_bytes(), "the write has waited for the zeros")
+    model.set("mb_per_s", None)
+    expect_equal("the trims' errors", (hung.error(), successor.error()), (0, 0))
+    everywhere(disk, 0, bytes(SIZE - 512) + b"later".ljust(512, b"\0"))
+
+
 def erase_counts(disk, model, length, nodes):
     """Trims as mkfs.ext4 does, 2 GiB at a time; returns the erases of these nodes' media."""
     disk.start(*NODES)
@@ -164,7 +182,8 @@ def main():
     vsrun.parts(args, [
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
-            only_the_other_nodes_write_zeros, a_stop_leaves_a_whole_volume,
+            a_second_erase_holds_up_nobody, only_the_other_nodes_write_zeros,
+            a_stop_leaves_a_whole_volume,
             *[hung_zeros_spare_their_successor, the_log_leaves_space_free] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (
             a_large_disk_is_trimmed, each_erase_is_slow,

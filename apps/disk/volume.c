@@ -404,17 +404,19 @@ static void apply_erase(uint64_t offset, uint64_t end, enum step how)
 
 void cn_volume_apply(const struct cn_record *record)
 {
-	static uint64_t held_len;
+	static uint64_t least_free;
 
-	/* Deferred zeros hold up the checkpoint. The log may grow into half of the free space. */
-	held_len = cn_volume_is_erasing() ? held_len + record->len * (record->data != NULL) : 0;
-	if (held_len != 0 && held_len > cn_volume_free_space()) {
+	/* Deferred zeros hold up the checkpoint, so the log grows until they are written. */
+	if (cn_volume_is_erasing() && cn_volume_free_space() < least_free) {
 		cn_volume_finish_erases(0, UINT64_MAX);
 	}
 	if (record->data != NULL || record->len == 0) {
 		cn_volume_finish_erases(record->offset, record->len);
 		write_all(record->data, record->len, record->offset);
 	} else {
+		if (!cn_volume_is_erasing()) {
+			least_free = cn_volume_free_space() / 2 + SPACE_RESERVE;
+		}
 		apply_erase(record->offset, record->offset + record->len,
 			record->kind == CN_RECORD_ALLOCATE ? STEP_ALLOCATE : STEP_TRIM);
 	}

@@ -159,22 +159,38 @@ def a_stop_leaves_a_whole_volume(disk, args):
                     f"the volume of node {node} has erased data")
 
 
-def the_log_leaves_space_free(disk, args):
+def write_beside_zeros(disk, args, length, count, free):
     """No checkpoint can trim the log of node 3 before it has written the zeros. The writes would
     fill its file system, and take less time than the zeros, so it has to fall behind."""
     os.mkdir(disk.dir(3))
-    disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=200M", "none", disk.dir(3)])
+    disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=1G", "none", disk.dir(3)])
     model = Model(disk, args.build)
     model.set("erase_ms", 1, [1, 2])
     client = fill(disk)
+    time.sleep(1)  # for the log's next segment
+    fs = os.statvfs(disk.file(3, "volume"))
+    size = (fs.f_blocks - fs.f_bavail) * fs.f_frsize + free
+    disk.cluster.run(3, ["mount", "-o", f"remount,size={size}", disk.dir(3)])
     model.set("zeros_mb_per_s", 1, [3])
     client.request(nbd.TRIM, MIB, length=SIZE - MIB)
-    for _ in range(200):
-        client.write(0, b"y" * MIB)
-    free = os.statvfs(disk.file(3, "volume"))
-    expect(free.f_bavail * free.f_frsize > 32 * MIB, "the log has filled the file system")
+    for _ in range(count):
+        client.write(0, b"y" * length)
+        fs = os.statvfs(disk.file(3, "volume"))
+        with open(disk.file(3, "volume"), "rb") as volume:
+            if os.pread(volume.fileno(), 1, SIZE - 1) != b"x":
+                break
+        expect(fs.f_bavail * fs.f_frsize > 32 * MIB, "the log has taken the reserve")
     model.set("zeros_mb_per_s", None)
-    everywhere(disk, 0, b"y" * MIB + bytes(SIZE - MIB))
+    everywhere(disk, 0, (b"y" * length).ljust(MIB, b"x") + bytes(SIZE - MIB))
+
+
+def the_log_leaves_space_free(disk, args):
+    write_beside_zeros(disk, args, MIB, 200, 110 * MIB)
+
+
+def short_writes_leave_space_free(disk, args):
+    """Each takes a whole block of the log."""
+    write_beside_zeros(disk, args, 512, 8000, 46 * MIB)
 
 
 def main():
@@ -184,7 +200,8 @@ def main():
             a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
             a_second_erase_holds_up_nobody, only_the_other_nodes_write_zeros,
             a_stop_leaves_a_whole_volume,
-            *[hung_zeros_spare_their_successor, the_log_leaves_space_free] * args.full)),
+            *[hung_zeros_spare_their_successor, the_log_leaves_space_free,
+              short_writes_leave_space_free] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (
             a_large_disk_is_trimmed, each_erase_is_slow,
             *[only_the_serving_node_writes_zeros] * args.full))])

@@ -7,6 +7,8 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
 /** Records of one request that are open at a time; together they fill the replica's window. */
 #define PIECES_MAX 16u
@@ -62,24 +64,49 @@ static int refuse_superseded(void)
 	return -EPERM;
 }
 
+static void skip_bytes(struct cn_record *range, uint64_t len)
+{
+	range->offset += len;
+	range->len -= len;
+	range->data = range->data != NULL ? (const uint8_t *)range->data + len : NULL;
+}
+
+/**
+ * A write's client may hang, and the rest of its write would undo its successor's. Both were open
+ * at once, so this one may count as the earlier, and leave out what the other has written.
+ *
+ * @return the length of the run of such bytes, or of other bytes, with which the piece begins
+ */
+static uint64_t run_len(
+	const struct cn_open_write *write, const struct cn_record *piece, bool is_overwritten)
+{
+	const bool *marks = write->is_overwritten + (piece->offset - write->offset);
+	const bool *other = memchr(marks, !is_overwritten, piece->len);
+
+	return other != NULL ? (uint64_t)(other - marks) : piece->len;
+}
+
 static int submit(
-	const struct request *request, struct cn_record record, struct cn_submission *submission)
+	struct request *request, struct cn_record record, struct cn_submission *submission)
 {
 	const struct cn_connection *client = request->client;
-	const struct cn_open_write *write = &request->write;
+	struct cn_open_write *write = &request->write;
 	const bool is_write = record.kind == CN_RECORD_WRITE;
 	const bool takes_disk = record.kind >= CN_RECORD_CONNECT && record.client == 0;
+	const uint64_t end = record.offset + record.len;
 
 	do {
 		/* If another server's client takes the disk after this check, its fence shows. */
 		if (takes_disk && cn_copy.exclusive_since > client->opened) {
 			return refuse_superseded();
 		}
-		/* Its client may hang, and the rest of its write would undo its successor's. */
-		if (write->began != 0 && write->last_client > write->began) {
-			nbdkit_error("the rest of a write is refused, since a later client has "
-				     "written there; send it again if it is still wanted");
-			return -EPERM;
+		if (write->is_overwritten != NULL) {
+			record.len = end - record.offset;
+			skip_bytes(&record, run_len(write, &record, true));
+			if ((record.len = run_len(write, &record, false)) == 0) {
+				*submission = (struct cn_submission){.verdict = CN_RECORD_ACCEPTED};
+				return 0;
+			}
 		}
 		if (is_write) {
 			record.kind = client->id != 0 ? CN_RECORD_WRITE : CN_RECORD_EXTENT;
@@ -87,24 +114,31 @@ static int submit(
 		record.client = record.kind < CN_RECORD_CONNECT ? client->id : record.client;
 		record.seen = client->seen;
 		if (cn_nbd_server_submit(record, submission)) {
+			submission->first_index = is_write ? &write->began : NULL;
+			submission->left_len = end - record.offset - record.len;
 			return 0;
 		}
 	} while (await_poll(request));
 	return -ESHUTDOWN;
 }
 
-/** Waits until a submitted record is decided, and sends it again past a fence. */
+/** Waits until a submitted record is decided, and sends again what is left, or fenced. */
 static int await_verdict(
 	struct request *request, struct cn_record record, struct cn_submission *submission)
 {
 	int rc = 0;
 
-	while (rc == 0 && (submission->number != 0 || submission->verdict == CN_RECORD_FENCED)) {
+	while (rc == 0) {
 		if (submission->number != 0) {
 			rc = await_poll(request) ? 0 : -ESHUTDOWN;
-		} else {
+		} else if (submission->verdict == CN_RECORD_FENCED) {
 			rc = still_waits(request->client) ? submit(request, record, submission)
 							  : -ESHUTDOWN;
+		} else if (submission->verdict == CN_RECORD_ACCEPTED && submission->left_len != 0) {
+			skip_bytes(&record, record.len - submission->left_len);
+			rc = submit(request, record, submission);
+		} else {
+			break;
 		}
 	}
 	if (rc != 0) {
@@ -295,22 +329,20 @@ static struct cn_record take_piece(const struct cn_connection *client, struct cn
 		/* A page that is cut in two would have to be read, and may be unreadable. */
 		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_VOLUME_BLOCK_LEN;
 	}
-	range->offset += piece.len;
-	range->len -= piece.len;
-	range->data = range->data != NULL ? (const uint8_t *)range->data + piece.len : NULL;
+	skip_bytes(range, piece.len);
 	return piece;
 }
 
 static int commit(struct request *request, struct cn_record range)
 {
-	struct cn_open_write *write = &request->write;
 	struct cn_record pieces[PIECES_MAX];
 	struct cn_submission sent[PIECES_MAX] = {0};
 	int rc = 0;
 
 	for (size_t n_sent = 0, n_decided = 0; rc == 0 && (range.len != 0 || n_decided < n_sent);) {
 		/* A sent piece cannot be taken back, so behind a fence they go one by one. */
-		const bool is_fenced = n_decided != 0 && cn_copy.applied.state.fence > write->began;
+		const uint64_t began = request->write.began;
+		const bool is_fenced = began != 0 && cn_copy.applied.state.fence > began;
 
 		if (range.len != 0 && n_sent - n_decided < (is_fenced ? 1 : PIECES_MAX)) {
 			const size_t i = n_sent++ % PIECES_MAX;
@@ -321,8 +353,6 @@ static int commit(struct request *request, struct cn_record range)
 			const size_t i = n_decided++ % PIECES_MAX;
 
 			rc = await_verdict(request, pieces[i], &sent[i]);
-			write->offset = pieces[i].offset + pieces[i].len;
-			write->began = n_decided == 1 ? sent[i].index : write->began;
 		}
 	}
 	for (size_t i = 0; i < PIECES_MAX; i++) {
@@ -345,13 +375,15 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 		return -ENOSPC;
 	}
 	pthread_mutex_lock(&cn_nbd_server.lock);
-	request.write = (struct cn_open_write){
-		.ticket = ++n_tickets, .offset = range.offset, .end = range.offset + range.len};
+	request.write = (struct cn_open_write){.ticket = ++n_tickets,
+		.offset = range.offset,
+		.end = range.offset + (range.data != NULL ? range.len : 0)};
 	TAILQ_INSERT_TAIL(&cn_open_writes.list, &request.write, link);
 	rc = admit(&request, true);
 	rc = rc != 0 ? rc : commit(&request, range);
 	TAILQ_REMOVE(&cn_open_writes.list, &request.write, link);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
+	free(request.write.is_overwritten);
 	/* The reply waits for this node's medium, so that a client cannot run far ahead of it. */
 	cn_volume_finish_erases(range.offset, range.len);
 	return rc;

@@ -76,6 +76,9 @@ static void apply(void *context, const struct coronet_write *write)
 	if (oldest != NULL && oldest->number == write->number) {
 		oldest->verdict = verdict;
 		oldest->index = write->index;
+		if (oldest->first_index != NULL && *oldest->first_index == 0) {
+			*oldest->first_index = write->index;
+		}
 	}
 }
 

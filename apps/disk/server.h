@@ -19,6 +19,8 @@ struct cn_submission {
 	uint64_t number;                /**< the replica's; 0: it is not open */
 	enum cn_record_verdict verdict; /**< an unknown outcome counts as fenced */
 	uint64_t index;
+	uint64_t *first_index; /**< gets the index too, unless it has one; or NULL */
+	uint64_t left_len;     /**< of the piece, behind this record [bytes] */
 	TAILQ_ENTRY(cn_submission) link;
 };
 

@@ -2,7 +2,10 @@
 /* The last write to each slot; see staleness.h. */
 #include "apps/disk/staleness.h"
 
-#include <stddef.h>
+#include "apps/disk/settings.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define TRACKED_LEN 4096u /**< of a block [bytes] */
 
@@ -20,8 +23,15 @@ void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, u
 {
 	for (struct cn_open_write *w = TAILQ_FIRST(&cn_open_writes.list); w;
 		w = TAILQ_NEXT(w, link)) {
-		if (client > w->last_client && offset < w->end && w->offset < offset + len) {
-			w->last_client = client;
+		const uint64_t from = offset > w->offset ? offset : w->offset;
+		const uint64_t to = cn_disk_min(offset + len, w->end);
+
+		if (w->began != 0 && client > w->began && from < to) {
+			w->is_overwritten = w->is_overwritten ?: calloc(w->end - w->offset, 1);
+			if (w->is_overwritten == NULL) {
+				cn_disk_exit(CN_EXIT_FAILED, "no memory to order two writes");
+			}
+			memset(w->is_overwritten + (from - w->offset), true, to - from);
 		}
 	}
 	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {

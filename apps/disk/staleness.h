@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whether what a client has read was overwritten since. Blocks share the slots of a table, so the
- * answer can be a wrong yes, but never a wrong no. Also who has written, exactly, where a write
- * is still open. The owner is whoever holds the server's lock.
+ * answer can be a wrong yes, but never a wrong no. Also, exactly, what later clients have written
+ * where a write is still open. The owner is whoever holds the server's lock.
  */
 #ifndef CN_DISK_STALENESS_H
 #define CN_DISK_STALENESS_H
@@ -22,9 +22,11 @@ struct cn_read_set {
 /** A client's write on this node, from its arrival to its last verdict. */
 struct cn_open_write {
 	uint64_t ticket;      /**< its number among this node's */
-	uint64_t offset, end; /**< of what is not yet accepted [bytes] */
-	uint64_t began;       /**< the index of its first accepted record; or 0 */
-	uint64_t last_client; /**< the highest cn_record.client that has written there meanwhile */
+	uint64_t offset, end; /**< of its data [bytes] */
+	uint64_t began;       /**< the index of its first record; or 0 */
+	/** For each byte, whether a client that began later has written it; or NULL. It is owned.
+	 */
+	bool *is_overwritten;
 	TAILQ_ENTRY(cn_open_write) link;
 };
 

@@ -7,6 +7,7 @@ import errno
 import os
 import pathlib
 import select
+import signal
 
 import harness  # noqa: F401
 import nbd_client as nbd
@@ -135,26 +136,45 @@ def requests_pass_a_long_trim(disk, args):
 
 
 def a_long_write_spares_a_later_one(disk, args):
-    """It goes on beside a client that looks, and one that writes elsewhere, but not over the data
-    of its client's successor."""
-    model, client, _ = start(disk, args)
-    end = 32 * MIB
-    for place, error in (end, 0), (end - PAGE, errno.EPERM):
-        data = os.urandom(end)
+    """It succeeds, and leaves out exactly what a later client has changed: the end of a part, whole
+    parts, and bytes within one. That client is on another node, or had connected to the same."""
+    model, client, content = start(disk, args)
+    end, part_len = 32 * MIB, 252 * 1024
+    for node in 2, 1:
+        later, looking = connect(disk, node), connect(disk, 3, b"readonly")
+        content[:end] = os.urandom(end)
         model.set("mb_per_s", 4)
-        client.send(nbd.WRITE, data=data)
-        looking = connect(disk, 3)
-        vsrun.wait_for(lambda c=looking, d=data: c.read(0, 16) == d[:16], 60, "it does not begin")
-        connect(disk, 2).write(place, b"later")
+        client.send(nbd.WRITE, data=content[:end])
+        vsrun.wait_for(lambda c=looking: c.read(0, 16) == content[:16], 60, "it does not begin")
+        for place in 120 * part_len - 5, 121 * part_len + 7, 121 * part_len + 13, end - 2:
+            later.write(place, b"later")
+            content[place:place + 5] = b"later"
+        trim(later, content, 123 * part_len + 512, 126 * part_len + 512)
         model.set("mb_per_s", None)
-        found = client.error()
-        everywhere(disk, place, b"later")
-        expect_equal("the long write's error", found, error)
-        everywhere(disk, 0, data[:PAGE] if error else data)
+        expect_equal("the long write's error", client.error(), 0)
+        all_have(disk, content)
+
+
+def a_frozen_write_spares_a_later_one(disk, args):
+    """Its node finds the fence and the successor's write at once when it goes on."""
+    model, client, content = start(disk, args)
+    end, successor = 32 * MIB, connect(disk, 2)
+    content[:end] = os.urandom(end)
+    model.set("mb_per_s", 4)
+    client.send(nbd.WRITE, data=content[:end])
+    vsrun.wait_for(lambda: successor.read(0, 16) == content[:16], 60, "it does not begin")
+    disk.servers[1].send_signal(signal.SIGSTOP)
+    model.set("mb_per_s", None)
+    for place in range(MIB, end, MIB):
+        successor.write(place, b"later")
+        content[place:place + 5] = b"later"
+    disk.servers[1].send_signal(signal.SIGCONT)
+    expect_equal("the long write's error", client.error(), 0)
+    all_have(disk, content)
 
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
         both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
-        the_name_leads_to_another_device,
-        requests_pass_a_long_trim, a_long_write_spares_a_later_one)])
+        the_name_leads_to_another_device, requests_pass_a_long_trim,
+        a_long_write_spares_a_later_one, a_frozen_write_spares_a_later_one)])

@@ -155,8 +155,10 @@ def hang_and_succeed(disk, rng, model, content, request):
         under_way[place] = (command == nbd.WRITE
                             and successor.read(behind, 16) != content[behind:behind + 16])
     model.set("mb_per_s", None)
-    if (error := hung.error()) != 0:
-        expect_equal("the hung request, and its error", (command, error), (nbd.WRITE, errno.EPERM))
+    error, is_exclusive = hung.error(), disk.parameters[first][-1] == "exclusive=true"
+    if error != 0:
+        expect_equal("the hung request, its error, and whether the disk is exclusive",
+                     (command, error, is_exclusive), (nbd.WRITE, errno.EPERM, True))
     found = watcher.read(0, LARGE)
     allowed = [content[:start] + new + content[end:], *[content] * (error != 0)]
     for place in range(0, LARGE, PAGE):

@@ -402,6 +402,7 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_next)
 {
 	static uint64_t words[PART_LEN / sizeof(uint64_t)];
+	static uint8_t space[CN_MEDIUM_SPACE_LEN];
 	const uint64_t size = cn_copy_size();
 	const uint64_t offset = part <= size / PART_LEN ? part * PART_LEN : size;
 	const size_t len = size - offset < PART_LEN ? size - offset : PART_LEN;
@@ -413,7 +414,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 		return false;
 	}
 	cn_volume_finish_erases(offset, len);
-	stored = cn_volume_read_medium(len, offset);
+	stored = cn_volume_read_medium(space, len, offset);
 	if (stored == NULL) {
 		nbdkit_error("%s: the check cannot read MiB %" PRIu64
 			     " of the volume: %s; replace the medium, and the other nodes fill it",

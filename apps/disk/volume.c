@@ -19,8 +19,6 @@
 #include <unistd.h>
 
 #define ZEROS_LEN 65536u
-/** The largest block of any device, to which a direct read is aligned [bytes]. */
-#define DIRECT_ALIGN 65536u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 /** The unit in which zeros are deferred, and for which a request may have to wait [bytes]. */
@@ -154,6 +152,8 @@ static ssize_t read_part(void *buf, size_t len, uint64_t offset, bool is_direct)
 /** A read that meets a bad sector first returns what lies before it, so only 0 is the end. */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
+	static _Atomic uint64_t logged_minute = UINT64_MAX;
+	const uint64_t minute = cn_disk_now_ms() / 60000;
 	int cache_error = 0;
 
 	for (size_t done = 0; done < len;) {
@@ -169,7 +169,8 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 			return false;
 		}
 	}
-	if (cache_error != 0) {
+	/* Each read near a bad sector may come here. */
+	if (cache_error != 0 && atomic_exchange(&logged_minute, minute) != minute) {
 		nbdkit_error("%s: a read of the volume has failed once: %s; check the medium",
 			cn_settings.dir, strerror(cache_error));
 	}
@@ -197,12 +198,11 @@ static void open_direct(void)
  * The kernel writes the range's dirty pages before a direct read, so the result has every write.
  * The eviction is for file systems that refuse direct I/O, or serve it from the cache all the same.
  */
-const void *cn_volume_read_medium(size_t len, uint64_t offset)
+const void *cn_volume_read_medium(uint8_t *space, size_t len, uint64_t offset)
 {
-	static _Thread_local uint8_t space[CN_MEDIUM_READ_MAX + 2 * DIRECT_ALIGN];
-	uint8_t *buf = space + -(uintptr_t)space % DIRECT_ALIGN;
-	const size_t skip = offset % DIRECT_ALIGN;
-	const size_t span = (skip + len + DIRECT_ALIGN - 1) / DIRECT_ALIGN * DIRECT_ALIGN;
+	uint8_t *buf = space + -(uintptr_t)space % CN_DIRECT_ALIGN;
+	const size_t skip = offset % CN_DIRECT_ALIGN;
+	const size_t span = (skip + len + CN_DIRECT_ALIGN - 1) / CN_DIRECT_ALIGN * CN_DIRECT_ALIGN;
 	const off_t from = (off_t)place_of(offset - skip);
 	ssize_t n;
 
@@ -238,15 +238,15 @@ static void write_zeros(uint64_t offset, uint64_t end)
 /**
  * Moves *offset to the next stretch that the medium does not show to be all zeros.
  *
- * @param ret its bytes; NULL, with errno, if it cannot be read
+ * @param ret its bytes, in `space`; NULL, with errno, if it cannot be read
  * @return its length; 0: there is none
  */
-static size_t find_nonzero(uint64_t *offset, uint64_t end, const uint8_t **ret)
+static size_t find_nonzero(uint8_t *space, uint64_t *offset, uint64_t end, const uint8_t **ret)
 {
 	while (*offset < end && (*offset = cn_volume_next_data(*offset, end)) < end) {
 		const size_t len = cn_disk_part_len(*offset, end, CN_MEDIUM_READ_MAX);
 
-		*ret = cn_volume_read_medium(len, *offset);
+		*ret = cn_volume_read_medium(space, len, *offset);
 		if (*ret == NULL || !cn_disk_is_zero(*ret, len)) {
 			return len;
 		}
@@ -258,9 +258,11 @@ static size_t find_nonzero(uint64_t *offset, uint64_t end, const uint8_t **ret)
 /** Leaves out what is zero already, so that a thin device or a sparse file does not fill up. */
 static void overwrite_nonzero(uint64_t offset, uint64_t end)
 {
+	uint8_t *space = malloc(CN_MEDIUM_SPACE_LEN);
 	const uint8_t *data;
 
-	for (size_t len; (len = find_nonzero(&offset, end, &data)) != 0; offset += len) {
+	cn_disk_require(space != NULL, "erase the volume");
+	for (size_t len; (len = find_nonzero(space, &offset, end, &data)) != 0; offset += len) {
 		for (size_t at = 0, n; at < len; at += n) {
 			n = cn_disk_part_len(offset + at, offset + len, ZEROS_LEN);
 			if (data == NULL || !cn_disk_is_zero(data + at, n)) {
@@ -268,6 +270,7 @@ static void overwrite_nonzero(uint64_t offset, uint64_t end)
 			}
 		}
 	}
+	free(space);
 }
 
 /**
@@ -647,7 +650,7 @@ static uint64_t open_volume(void)
 		/* The range is unused, between the label and the volume. */
 		device_cannot_erase =
 			fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-				CN_DEVICE_START / 2, DIRECT_ALIGN) != 0;
+				CN_DEVICE_START / 2, CN_DIRECT_ALIGN) != 0;
 		return cn_device_len();
 	}
 	if (fstatat(dir_fd, "device", &st, 0) == 0 && st.st_size != 0) {
@@ -692,6 +695,7 @@ static enum cn_volume_origin resume_device(struct cn_index *index)
 
 enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 {
+	static uint8_t space[CN_MEDIUM_SPACE_LEN];
 	const uint8_t *data;
 	uint64_t offset = 0;
 	uint64_t len;
@@ -721,7 +725,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 		return CN_VOLUME_CHECKPOINTED;
 	}
 	*ret = (struct cn_index){.form = ret->form};
-	if (ret->form == CN_INDEX_EMPTY && find_nonzero(&offset, len, &data) != 0) {
+	if (ret->form == CN_INDEX_EMPTY && find_nonzero(space, &offset, len, &data) != 0) {
 		cn_disk_require(data != NULL, "read the volume");
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();

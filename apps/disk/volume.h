@@ -13,6 +13,9 @@
 #define CN_VOLUME_BLOCK_LEN 4096u
 /** The most that cn_volume_read_medium() reads at once [bytes]. */
 #define CN_MEDIUM_READ_MAX (1u << 20)
+/** The largest block of any device, to which a direct read is aligned [bytes]. */
+#define CN_DIRECT_ALIGN     65536u
+#define CN_MEDIUM_SPACE_LEN (CN_MEDIUM_READ_MAX + 2 * CN_DIRECT_ALIGN)
 
 /** What a start has found in the volume. */
 enum cn_volume_origin {
@@ -84,10 +87,11 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset);
  * Reads behind the page cache: what the volume would have after a sync and a reboot. The caller
  * finishes the range's erases first.
  *
- * @return valid until the thread's next use of the volume; NULL, with errno, if it fails or ends
+ * @param space CN_MEDIUM_SPACE_LEN bytes
+ * @return the data, within `space`; NULL, with errno, if it fails or ends
  * @role any
  */
-const void *cn_volume_read_medium(size_t len, uint64_t offset);
+const void *cn_volume_read_medium(uint8_t *space, size_t len, uint64_t offset);
 
 /** @return where data begins from `offset` on, or else `end` @role any */
 uint64_t cn_volume_next_data(uint64_t offset, uint64_t end);

@@ -88,6 +88,7 @@ def a_bad_sector_behind_the_cache(disk, _args):
         expect_equal("the blocks that the log names",
                      re.findall(r"bytes at (\d+) ", disk.errors(2)), [str(bad)])
         expect_equal("the reads that failed", failed, [bad - bad % (16 * PAGE)])
+        expect(disk.errors(2).count("has failed once") <= 2, "each read near the block is logged")
         client.write(bad, content[bad:bad + PAGE])
         everywhere(disk, 0, content)
 

@@ -21,14 +21,14 @@ static uint64_t left_of(uint64_t limit, uint64_t used)
 }
 
 /** Files grow by segments, a quarter of `log_min`: the open one, the next, and one being freed. */
-static uint64_t free_len_of(const struct cn_durable *d, uint64_t capacity)
+static uint64_t used_len(const struct cn_durable *d)
 {
-	return left_of(capacity, d->log.disk_len + d->host.limits.log_min / 4 * 3);
+	return d->log.disk_len + d->host.limits.log_min / 4 * 3;
 }
 
 static uint64_t free_len(const struct cn_durable *d)
 {
-	return free_len_of(d, d->room.capacity);
+	return left_of(d->room.capacity, used_len(d));
 }
 
 /** Each write in the log may add to the state. */
@@ -62,8 +62,8 @@ bool cn_durable_room_fits_snapshot(const struct cn_durable *d)
  */
 static bool fits_after_shortage(const struct cn_durable *d)
 {
-	const bool fits_former_disk = free_len_of(d, d->room.former_capacity) >
-				      CN_MAX(next_snapshot_len(d), d->room.least);
+	const bool fits_former_disk =
+		d->room.former_capacity > used_len(d) + CN_MAX(next_snapshot_len(d), d->room.least);
 	const bool fits_documented_disk = left_of(d->log.disk_len, d->config.retention) <
 					  2 * d->log.snapshot_len + d->host.limits.log_min;
 
@@ -77,16 +77,15 @@ static bool shortage_stops_log(const struct cn_durable *d)
 }
 
 /*
- * A start during a shortage cannot see the disk's usual capacity, and would stop the log too early.
- * If the snapshot does not have that either, only the size in the manual limits the log.
+ * A start during a shortage cannot see the disk's usual capacity, and would stop the log at once.
+ * The stored one may be outdated, so it is good only for `log_min` more log, which counts twice.
  */
 void cn_durable_room_load(struct cn_durable *d, uint64_t capacity, uint64_t stored)
 {
+	const uint64_t needed = used_len(d) + next_snapshot_len(d) + 2 * d->host.limits.log_min;
+
 	d->room.capacity = capacity;
-	d->room.former_capacity = CN_MAX(capacity, stored);
-	if (stored == 0 && free_len(d) <= next_snapshot_len(d)) {
-		d->room.former_capacity = UINT64_MAX;
-	}
+	d->room.former_capacity = CN_MAX(capacity, CN_MIN(stored, needed));
 	cn_durable_room_note_wait(d, false);
 }
 

@@ -17,7 +17,7 @@ struct cn_durable_room {
 	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
 	uint64_t retry_len;       /**< with `least`: a little more free space than that one had */
 	uint64_t capacity;        /**< as the store has last reported it */
-	uint64_t former_capacity; /**< at the last snapshot, or at the start if that is more */
+	uint64_t former_capacity; /**< at the last snapshot, or as the start has estimated it */
 	uint64_t need;            /**< its expected length */
 	uint64_t copied;          /**< of that */
 	uint64_t budget;          /**< for the log, until it is whole */

@@ -27,6 +27,7 @@ struct disk {
 	uint64_t snapshot_index; /**< after the last step */
 	bool was_short;          /**< at some time since then */
 	bool has_tight_snapshot; /**< that one was taken in a shortage, and limits the log more */
+	uint64_t log_len_max;    /**< behind that one, by a start in a shortage; or 0 [bytes] */
 	bool awaits_attempt;     /**< only a snapshot can show that its quota was raised */
 };
 
@@ -42,6 +43,11 @@ static uint64_t draw(uint64_t n)
 	return cn_rng_below(&trial.rng, n);
 }
 
+static uint64_t log_len_of(const struct slot *s)
+{
+	return s->d->log.appended_len - s->d->snapshot.base_len + s->d->log.padding;
+}
+
 /** Whether the manual promises that this replica's log takes two more segments. */
 static bool has_room_for_log(const struct slot *s)
 {
@@ -54,6 +60,7 @@ static bool has_room_for_log(const struct slot *s)
 	/* Where a snapshot may just fit, the log rightly waits for it. A peer's needs room too. */
 	return !disk->has_tight_snapshot && log->snapshot.point.index == disk->snapshot_index &&
 	       log->disk_len < 2 * log->snapshot_len &&
+	       (disk->log_len_max == 0 || log_len_of(s) + 2 * SEGMENT_LEN < disk->log_len_max) &&
 	       disk->limit > cn_simfs_used(s->fs) + 2 * SEGMENT_LEN &&
 	       disk->limit < log->disk_len + log->snapshot_len && disk->shortage == OF_SPACE &&
 	       s->d->snapshot.file == CN_FILE_NONE && !s->d->receiver.wanted;
@@ -174,8 +181,12 @@ static void restart_some(void)
 
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		if (s->d != NULL && (victims >> s->idx & 1)) {
+			struct disk *disk = &trial.disks[s->idx];
+
+			disk->log_len_max =
+				disk->shortage == OF_SPACE ? log_len_of(s) + run.limits.log_min : 0;
 			run.marks[MARK_SHORTAGE_RESTART] +=
-				trial.disks[s->idx].shortage != NO_SHORTAGE && has_room_for_log(s);
+				disk->shortage != NO_SHORTAGE && has_room_for_log(s);
 			process_end(s, false);
 		}
 	}
@@ -223,6 +234,7 @@ static void note_snapshots(void)
 		if (s->d->log.snapshot.point.index != disk->snapshot_index) {
 			disk->snapshot_index = s->d->log.snapshot.point.index;
 			disk->has_tight_snapshot = disk->was_short;
+			disk->log_len_max = 0;
 		}
 		if (s->d->snapshot.file == CN_FILE_NONE) {
 			disk->was_short = disk->shortage != NO_SHORTAGE;

@@ -409,7 +409,7 @@ static void a_shortage_passes_on_a_small_disk_despite_a_restart(void **state)
 	begin_alone(5 * LARGE_LEN / 2);
 	run_short(cn_simfs_set_capacity);
 	restart_a();
-	assert_false(takes_writes(LARGE_LEN));
+	assert_false(takes_writes(bed.segment_len));
 	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
 	assert_goes_on();
 }
@@ -425,21 +425,17 @@ static void begin_shortage_with_log(void)
 	assert_true(takes_writes(1));
 }
 
-static void assert_serves_after_restart(void)
-{
-	const uint64_t n_snapshots = a->n_snapshots;
-
-	restart_a();
-	assert_true(takes_writes(LARGE_LEN / 4));
-	assert_in_range(a->n_snapshots, 0, n_snapshots);
-}
-
 static void a_restart_in_a_shortage_stops_no_writes(void **state)
 {
+	uint64_t n_snapshots;
+
 	(void)state;
 	begin_alone(MANUALS_ROOM);
 	begin_shortage_with_log();
-	assert_serves_after_restart();
+	n_snapshots = a->n_snapshots;
+	restart_a();
+	assert_true(takes_writes(3 * bed.limits.log_min / 4));
+	assert_in_range(a->n_snapshots, 0, n_snapshots);
 	assert_false(takes_writes(LARGE_LEN));
 	cn_simfs_set_capacity(a->fs, MANUALS_ROOM);
 	assert_goes_on();
@@ -458,14 +454,14 @@ static void take_snapshot_without_capacity(void)
 	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, n_taken + 1);
 }
 
-static void an_upgrade_in_a_shortage_stops_no_writes(void **state)
+/** Starts A in a shortage, writes until that stops it, and gives it a small disk's room. */
+static void restart_in_shortage_of_small_disk(void)
 {
-	(void)state;
-	begin_alone(MANUALS_ROOM);
-	take_snapshot_without_capacity();
-	restart_a();
 	begin_shortage_with_log();
-	assert_serves_after_restart();
+	restart_a();
+	assert_false(takes_writes(LARGE_LEN));
+	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
+	assert_goes_on();
 }
 
 static void a_shortage_passes_on_a_small_disk_after_an_upgrade(void **state)
@@ -474,9 +470,14 @@ static void a_shortage_passes_on_a_small_disk_after_an_upgrade(void **state)
 	begin_alone(5 * LARGE_LEN / 2);
 	take_snapshot_without_capacity();
 	restart_a();
-	run_short(cn_simfs_set_capacity);
-	cn_simfs_set_capacity(a->fs, 5 * LARGE_LEN / 2);
-	assert_goes_on();
+	restart_in_shortage_of_small_disk();
+}
+
+static void a_shortage_passes_on_a_disk_that_was_larger(void **state)
+{
+	(void)state;
+	begin_alone(MANUALS_ROOM);
+	restart_in_shortage_of_small_disk();
 }
 
 static void a_start_notices_an_enlarged_disk(void **state)
@@ -664,7 +665,7 @@ int main(int argc, char **argv)
 		DIRECT(a_shortage_of_quota_passes),
 		DIRECT(a_shortage_passes_on_a_small_disk_despite_a_restart),
 		DIRECT(a_restart_in_a_shortage_stops_no_writes),
-		DIRECT(an_upgrade_in_a_shortage_stops_no_writes),
+		DIRECT(a_shortage_passes_on_a_disk_that_was_larger),
 		DIRECT(a_shortage_passes_on_a_small_disk_after_an_upgrade),
 		DIRECT(a_start_notices_an_enlarged_disk),
 		DIRECT(a_snapshot_is_retried_only_with_more_room),

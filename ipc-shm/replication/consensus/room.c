@@ -94,15 +94,15 @@ void cn_durable_room_begin(struct cn_durable *d)
 	struct cn_durable_room *r = &d->room;
 
 	r->need = next_snapshot_len(d);
-	r->copied = r->budget = r->appended = 0;
+	r->copied = r->budget = r->appended = r->retry_len = 0;
 }
 
 void cn_durable_room_note_full(struct cn_durable *d)
 {
 	/* The free space is known only to about a segment. */
 	d->room.least = d->room.copied + d->host.limits.log_min / 4;
-	d->room.retry_len =
-		left_of(d->room.capacity, d->log.disk_len) + d->host.limits.log_min / 64;
+	d->room.retry_len = left_of(d->snapshot.io.request.capacity, d->log.disk_len) +
+			    d->host.limits.log_min / 64;
 }
 
 /*
@@ -122,17 +122,19 @@ void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
 }
 
 /*
- * An attempt that fails fills the file system for all its users. Writes may have shrunk the state,
- * so a segment of them earns another attempt, and so does the last one before the log stops.
+ * An attempt that fails fills the file system for all its users. So the next one needs more room
+ * than it has written, or than it began with, which is less if the file system compresses. Writes
+ * may have shrunk the state, so a segment of them earns another attempt, and so does the last one
+ * before the log stops. These lengths do not show every cause of a failure, so the bar expires.
  */
 bool cn_durable_room_bars_retry(const struct cn_durable *d)
 {
 	const uint64_t applied_since = d->apply.applied_len - d->snapshot.info_len;
 
-	return d->room.least != 0 && !cn_durable_room_fits_snapshot(d) &&
-	       d->room.capacity < d->log.disk_len + d->room.retry_len &&
+	return d->room.capacity < d->log.disk_len + CN_MIN(d->room.least, d->room.retry_len) &&
 	       applied_since < (shortage_stops_log(d) ? 1 : d->host.limits.log_min / 4) &&
-	       !cn_durable_snapshot_is_requested(d);
+	       d->versions.snapshot.outcome != CN_UPGRADE_UNDER_WAY &&
+	       d->now < d->snapshot.retry_at + CN_TIME_FULL_RETRY(d);
 }
 
 /*

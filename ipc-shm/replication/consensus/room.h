@@ -15,7 +15,7 @@ struct cn_durable_room {
 	cn_ns stalls_at; /**< while an append waits: when that becomes a stall; else 0 */
 	bool is_stalled;
 	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
-	uint64_t retry_len;       /**< with `least`: a little more free space than that one had */
+	uint64_t retry_len;       /**< just above its free space; 0 once another has begun */
 	uint64_t capacity;        /**< as the store has last reported it */
 	uint64_t former_capacity; /**< at the last snapshot, or as the start has estimated it */
 	uint64_t need;            /**< its expected length */

@@ -164,7 +164,9 @@ static uint64_t free_len(const struct cn_simfs *sim)
 
 static uint64_t free_space(struct cn_fs *fs)
 {
-	return free_len(sim_of(fs));
+	const struct cn_simfs *sim = sim_of(fs);
+
+	return free_len(sim) / CN_MAX(sim->compression, 1u);
 }
 
 static int extend(const struct cn_simfs *sim, struct inode *inode, size_t len)
@@ -619,6 +621,11 @@ void cn_simfs_replace(struct cn_simfs *sim)
 void cn_simfs_set_capacity(struct cn_simfs *sim, uint64_t len)
 {
 	sim->capacity = len;
+}
+
+void cn_simfs_set_compression(struct cn_simfs *sim, uint32_t factor)
+{
+	sim->compression = factor;
 }
 
 void cn_simfs_set_quota(struct cn_simfs *sim, uint64_t len)

@@ -52,6 +52,9 @@ void cn_simfs_set_capacity(struct cn_simfs *sim, uint64_t len);
 /** The same limit for a user, which the free space does not show. */
 void cn_simfs_set_quota(struct cn_simfs *sim, uint64_t len);
 
+/** Files shrink by this factor, so the free space shows only such a part of what still fits. */
+void cn_simfs_set_compression(struct cn_simfs *sim, uint32_t factor);
+
 /** While it is full, files are neither created nor made longer. */
 void cn_simfs_set_full(struct cn_simfs *sim, bool full);
 

@@ -60,6 +60,7 @@ struct cn_simfs {
 	uint64_t changes;
 	uint64_t reuses;
 	uint64_t capacity, quota;
+	uint32_t compression;
 	uint64_t crash_at; /**< value of `changes` */
 	uint64_t syncs_left;
 	_Atomic uint64_t word;

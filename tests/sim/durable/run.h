@@ -32,7 +32,7 @@
  * that is known to differ. D18: only a faulty replica is barred, and once the faults have ended, a
  * majority that has every write serves. D19: a shortage of disk space that is over stops no log.
  * D20: in a shortage, a log stops only at the limits in the manual, with or without a restart.
- * D21: a snapshot that has filled a disk is not tried again with the same state and room.
+ * D21: a snapshot that has filled a disk is not soon tried again with the same state and room.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H

@@ -562,6 +562,84 @@ static void a_state_that_has_shrunk_ends_a_shortage(void **state)
 	assert_goes_on();
 }
 
+static uint64_t spike_after_len;
+
+/** Another file takes all room as soon as a snapshot has got so far, and goes when that fails. */
+static void spike(struct cn_bed_replica *r)
+{
+	cn_simfs_set_full(
+		r->fs, r->d->snapshot.file == CN_FILE_OPEN && r->d->room.copied > spike_after_len);
+}
+
+/** A's state has shrunk so that a snapshot fits, but the attempts fail until the log stops. */
+static void stop_by_spikes(uint32_t compression, uint64_t after_len)
+{
+	begin_alone(5 * LARGE_LEN / 2);
+	a->n_copies /= 2;
+	cn_simfs_set_compression(a->fs, compression);
+	spike_after_len = after_len;
+	bed.after_turn = spike;
+	run_short(cn_simfs_set_capacity);
+	bed.after_turn = NULL;
+	cn_simfs_set_full(a->fs, false);
+}
+
+static void a_shortage_within_an_attempt_passes(void **state)
+{
+	(void)state;
+	stop_by_spikes(1, LARGE_LEN / 8);
+	assert_goes_on();
+}
+
+/** The attempt has written more than was free, so nothing shows that it was disturbed. */
+static void a_shortage_that_leaves_no_trace_passes(void **state)
+{
+	(void)state;
+	stop_by_spikes(4, 3 * LARGE_LEN / 8);
+	cn_bed_run(CN_SEC(300));
+	assert_goes_on();
+}
+
+static void more_room_earns_a_retry_on_a_compressing_disk(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	cn_simfs_set_compression(a->fs, 4);
+	run_short(cn_simfs_set_capacity);
+	cn_simfs_set_capacity(a->fs, cn_simfs_used(a->fs) + 3 * LARGE_LEN / 2);
+	assert_goes_on();
+}
+
+/** The replica cannot commit, so it does not learn which index the request asks for. */
+static void a_stopped_log_gets_a_requested_snapshot(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	run_short(cn_simfs_set_capacity);
+	cn_bed_run(CN_SEC(20));
+	a->n_copies /= 4;
+	request_snapshot();
+	assert_goes_on();
+}
+
+/** An attempt that is broken off says nothing about the room. */
+static void a_snapshot_that_fails_otherwise_is_retried(void **state)
+{
+	(void)state;
+	begin_alone(5 * LARGE_LEN / 2);
+	run_short(cn_simfs_set_capacity);
+	cn_bed_run(CN_SEC(20));
+	a->n_copies /= 4;
+	a->disk_delay = CN_SEC(1);
+	request_snapshot();
+	cn_bed_run(CN_SEC(5)); /* the request expires */
+	assert_true(a->d->snapshot.is_stuck);
+	assert_int_equal(a->d->snapshot.file, CN_FILE_OPEN);
+	cn_durable_snapshot_close(a->d);
+	a->disk_delay = 0;
+	assert_goes_on();
+}
+
 /** The snapshot fits, but leaves the log nothing while C's is sent. */
 static void a_log_that_stands_still_says_so(void **state)
 {
@@ -673,6 +751,11 @@ int main(int argc, char **argv)
 		DIRECT(a_requested_snapshot_is_tried_without_more_room),
 		DIRECT(a_state_that_shrinks_after_an_attempt_ends_a_shortage),
 		DIRECT(a_state_that_has_shrunk_ends_a_shortage),
+		DIRECT(a_shortage_within_an_attempt_passes),
+		DIRECT(a_shortage_that_leaves_no_trace_passes),
+		DIRECT(more_room_earns_a_retry_on_a_compressing_disk),
+		DIRECT(a_stopped_log_gets_a_requested_snapshot),
+		DIRECT(a_snapshot_that_fails_otherwise_is_retried),
 		TEST(a_log_that_stands_still_says_so),
 		TEST(a_small_disk_gives_a_backup),
 		TEST(spare_segments_give_way_to_a_snapshot),

@@ -113,6 +113,8 @@ void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
 {
 	const bool was_short = !cn_durable_room_fits_snapshot(d);
 
+	/* The next attempt at a peer's snapshot may have to wait long for a donor. */
+	d->snapshot.full &= left_of(capacity, d->room.capacity) <= d->host.limits.log_min / 4;
 	d->room.capacity = capacity;
 	if (d->room.least != 0 && cn_durable_room_fits_snapshot(d) &&
 		(was_short || !cn_durable_snapshot_is_due(d))) {

@@ -209,7 +209,7 @@ struct cn_durable_snapshot {
 	/** The unfinished file. */
 	enum { CN_FILE_NONE, CN_FILE_OPEN, CN_FILE_WHOLE, CN_FILE_ABANDONED } file;
 	bool received;
-	bool full;     /**< the last write of a received one has met a full disk */
+	bool full;     /**< a received one has met a full disk, and no room has come since */
 	bool is_stuck; /**< the disk or the program has failed one, and that may still hold */
 	bool yielded;  /**< an own one has given way to a peer's, and none was taken since */
 	struct cn_snapshot_info info;

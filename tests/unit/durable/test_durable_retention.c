@@ -317,6 +317,22 @@ static void a_shortage_ends_during_a_refill(void **state)
 	assert_int_equal(c->d->receiver.phase, CN_RECEIVER_ACTIVE);
 }
 
+/** C's disk had no room for a peer's snapshot. When it has, no peer sends one. */
+static void a_shortage_ends_for_a_replica_without_a_donor(void **state)
+{
+	(void)state;
+	begin_with_little_room(100 * STATE_LEN);
+	cn_simfs_set_capacity(c->fs, STATE_LEN);
+	start(c);
+	cn_bed_run(CN_SEC(2));
+	a->refuses_snapshots = b->refuses_snapshots = true;
+	cn_bed_run(CN_SEC(10));
+	assert_reason(c, DISK_FULL);
+	cn_simfs_set_capacity(c->fs, 100 * STATE_LEN);
+	cn_bed_run(CN_SEC(2));
+	assert_int_not_equal(cn_durable_reason(c->d), CORONET_REASON_DISK_FULL);
+}
+
 #define LARGE_LEN ((uint64_t)3 * STATE_LEN)
 /** Three snapshots, and what stands for 200 MiB. */
 #define MANUALS_ROOM (3 * LARGE_LEN + 12 * (uint64_t)bed.segment_len)
@@ -739,6 +755,7 @@ int main(int argc, char **argv)
 		TEST(a_shortage_that_is_over_stops_no_donor),
 		DIRECT(a_quota_that_was_raised_stops_no_donor),
 		DIRECT(a_shortage_ends_during_a_refill),
+		DIRECT(a_shortage_ends_for_a_replica_without_a_donor),
 		DIRECT(a_shortage_passes_on_a_disk_of_the_manuals_size),
 		DIRECT(a_shortage_of_quota_passes),
 		DIRECT(a_shortage_passes_on_a_small_disk_despite_a_restart),

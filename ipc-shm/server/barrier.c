@@ -38,13 +38,8 @@ void cn_barrier_add(struct cn_client *c, uint64_t upto)
 
 void cn_barrier_call(struct cn_client *c, uint64_t upto)
 {
-	const struct cn_desk *d = c->desk;
-
-	for (uint32_t i = 0; i < d->conf.n_clients && c->batches != NULL; i++) {
-		struct cn_client *other = d->slots[i];
-
-		if (other != NULL && other != c && other->pid == c->pid && !other->deaf &&
-			!other->gone) {
+	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
+		if (other->pid == c->pid && other != c && !other->deaf && !other->gone) {
 			cn_barrier_add(other,
 				other->scan + cn_spsc_var_pending(&other->submit, other->scan));
 		}

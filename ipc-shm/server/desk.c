@@ -46,6 +46,7 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	d->stats = &conf->page->stats;
 	d->port_queue = conf->port != NULL ? cn_port_queue(conf->port) : NULL;
 	d->epfd = -1;
+	cn_list_init(&d->all);
 	cn_list_init(&d->hot);
 	cn_list_init(&d->ready);
 	cn_list_init(&d->dirty);
@@ -179,6 +180,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	c->copy = d->copy;
 	c->copy_max = d->conf.copy_max;
 	c->idle_idx = CN_DESK_AWAKE;
+	cn_list_add_tail(&d->all, &c->all);
 	cn_list_init(&c->hot);
 	cn_list_init(&c->ready);
 	cn_list_init(&c->dirty);
@@ -265,6 +267,7 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	if (!cn_list_empty(&c->tight)) {
 		d->n_tight--;
 	}
+	cn_list_del(&c->all);
 	cn_list_del(&c->hot);
 	cn_list_del(&c->ready);
 	cn_list_del(&c->dirty);

@@ -51,6 +51,7 @@ struct cn_client {
 	void *svc;
 	void *priv; /**< the service's */
 
+	struct cn_list all;     /**< in the list of all clients */
 	struct cn_list hot;     /**< in the list of clients that are polled */
 	struct cn_list ready;   /**< in the list of clients with messages to send */
 	struct cn_list dirty;   /**< in the list of clients with something to publish or release */

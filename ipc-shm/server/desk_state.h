@@ -31,6 +31,7 @@ struct cn_desk {
 	bool backpressure; /**< conf.backpressure is in effect */
 	uint64_t to_send;  /**< bytes of clients' messages that wait and are not held */
 
+	struct cn_list all;
 	struct cn_list hot;
 	struct cn_list ready;
 	struct cn_list dirty;

@@ -182,7 +182,8 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			break;
 		}
 		/* The answer to a part of a long message does not end the client's call. */
-		if (c->replies != replies && req.type != CN_REQ_CPG_PARTIAL_MCAST && !c->gone) {
+		if (c->replies != replies && c->service == CN_SERVICE_CPG &&
+			req.type != CN_REQ_CPG_PARTIAL_MCAST && !c->gone) {
 			cn_barrier_call(c, cn_intake_is_skipped(c, at) ? at : c->scan);
 		}
 		held = false;

@@ -117,6 +117,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 {
 	struct cn_ring *r = t->ring;
 	uint32_t last_aru = r->last_aru;
+	uint32_t last_low = r->win.low;
 	uint32_t allowed;
 	uint32_t counted;
 
@@ -137,9 +138,12 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 		cn_retransmit_request(t, tok);
 	}
 
-	/* 3. Number and send new frames with the rest of that allowance. */
+	/* 3. Number and send new frames with the rest of that allowance. The others have not yet
+	 * released what step 1 has. A full window there would drop the frames that take its place,
+	 * and their repair would keep it full for as long as a flood lasts. */
 	counted = CN_MIN(v->retrans, allowed);
-	v->mcasts = cn_send_new(t, tok, cn_flow_room(r, tok->seq, allowed - counted));
+	v->mcasts = cn_send_new(
+		t, tok, cn_flow_room(r, tok->seq + (r->win.low - last_low), allowed - counted));
 	cn_congestion_sent(&t->congestion, v->mcasts, v->retrans);
 
 	/* 4. Update fcc, backlog and aru. If we have held the aru down for too long, leave. */

@@ -447,6 +447,23 @@ static void token__many_wait__limits_hold(void **state)
 	assert_int_equal(count(give(1, t), 'M'), 0);
 }
 
+static void token__window_is_released__refilled_when_the_others_have_too(void **state)
+{
+	uint32_t token_seq = 3, n = 0;
+
+	(void)state;
+	open_with(3);
+	queue_frames(1, 300);
+	fx.c.node[0].ring->win.max_held = 40;
+	for (; n < 40; token_seq += 3) {
+		n += count(give(1, tok(n, token_seq, 0, 2)), 'M');
+	}
+	for (; fx.c.node[0].ring->win.low == 0; token_seq += 3) {
+		assert_int_equal(count(give(1, tok(40, token_seq, 10, 2)), 'M'), 0);
+	}
+	assert_int_equal(count(give(1, tok(40, token_seq, 10, 2)), 'M'), 10);
+}
+
 static void token__window_is_full__nothing_beyond(void **state)
 {
 	struct cn_token t = tok(0, 3, 0, 0);
@@ -557,6 +574,7 @@ int main(void)
 		TEST(token__count_put_back__mended_ever_less),
 		TEST(token__many_wait__limits_hold),
 		TEST(token__window_is_full__nothing_beyond),
+		TEST(token__window_is_released__refilled_when_the_others_have_too),
 		TEST(token__no_frame_free__sends_later),
 		TEST(totem_slow__share_added__never_above_the_window),
 		TEST(totem_slow__frames_are_asked_for__room_is_left_for_them),

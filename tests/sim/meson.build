@@ -4,7 +4,8 @@ sim_check_lib = static_library('sim_check',
   'check/trace.c', 'check/check.c', 'check/spans.c', 'check/check_evs.c', 'check/check_graph.c',
   'check/check_order.c', 'check/check_confs.c', 'check/check_prefix.c', 'check/check_token.c',
   'check/check_cpg.c', 'check/check_missing.c', 'check/check_live.c', 'check/check_backpressure.c',
-  'check/check_park.c', 'check/check_failover.c', include_directories: root_inc)
+  'check/check_park.c', 'check/check_failover.c', include_directories: root_inc,
+  dependencies: dep_xxhash)
 dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories: root_inc)
 
 # Calls between the daemon's libraries that observe.c looks at.

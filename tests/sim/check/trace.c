@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 static void *must(void *p)
 {
@@ -97,20 +98,7 @@ uint64_t cn_trace_mix(uint64_t h, uint64_t v)
 
 uint64_t cn_trace_bytes(uint64_t h, const void *data, size_t len)
 {
-	const uint8_t *p = data;
-	uint64_t v;
-
-	h = cn_trace_mix(h, len);
-	for (; len >= sizeof v; len -= sizeof v, p += sizeof v) {
-		memcpy(&v, p, sizeof v);
-		h = (h ^ v) * 0x9E3779B97F4A7C15u;
-		h ^= h >> 31;
-	}
-	v = 0;
-	if (len != 0) {
-		memcpy(&v, p, len);
-	}
-	return cn_trace_mix(h, v);
+	return cn_trace_mix(h, XXH3_64bits(data, len));
 }
 
 void cn_trace_init(struct cn_trace *t)

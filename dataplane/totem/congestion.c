@@ -4,58 +4,76 @@
 
 #include "dataplane/totem/instance.h"
 
-/** Corosync allows a visit 17 frames, and a rotation three such visits. Delay, which others may
- * cause, must not leave the senders less. */
+#include <string.h>
+
+/** Floor of the window: Corosync's 17 frames a visit, and three such visits a rotation. Foreign
+ * traffic can lengthen the round trip, and must not starve the ring. */
 #define VISIT_MIN  17u
 #define VISITS_MIN 3u
-/** A parked flood drains the path after so many rounds. While delay limits the window it does so
- * sooner, because the path may just have become longer. */
-#define DRAIN_AFTER         128u
-#define DRAIN_AFTER_LIMITED 24u
-#define DRAIN_ROUNDS        2u
-/** Of each so many rotations, these drain the path. The last two find it empty. */
-#define DRAIN_PERIOD         256u
-#define DRAIN_PERIOD_LIMITED 64u
-#define DRAIN_ROTATIONS      4u
+/** The 2 ms of a long path, for one hop. */
+#define HOP_LONG CN_MS(1)
+/** A drain idles the path for a few base round trips, and so comes once in this many of them. */
+#define DRAIN_PERIOD 256u
+/** Round trips of a drain. The first rotation still meets the frames of the one before. */
+#define DRAIN_ROUNDS    2u
+#define DRAIN_ROTATIONS 4u
+/** A round goes to the members and back. */
+#define ROUND_HOPS 2u
 
 /** One round trip. */
 struct sample {
-	enum cn_trip kind;
 	cn_ns rtt;
+	uint32_t hops;
 	uint32_t flight; /**< frames that were sent in it */
 	uint32_t ahead;  /**< frames that the path has surely carried in it */
 	uint32_t most;   /**< most that the window may grow to */
-	bool is_empty;   /**< it has met no queue of the ring's frames */
+	bool is_empty;   /**< no member has sent more than one frame */
 };
 
 /** How much a flood may delay others. */
 struct policy {
 	cn_ns queueing;
+	uint32_t least_bases; /**< the shortest round trip that it aims at [bases] */
 	uint32_t floor;       /**< of the window [frames] */
 	uint32_t visit_floor; /**< of a visit, and what counts as a flood */
 	uint32_t decay;       /**< a slow round trip takes one in so many frames off the window */
 	enum cn_window_limit limit;
 };
 
-/** Floods alone get a queue that outlasts a receiver's wait for its CPU. */
-static const struct policy alone = {CN_MS(10), VISIT_MIN, VISIT_MIN, 8, CN_WINDOW_DELAY};
-static const struct policy shared = {CN_US(750), VISIT_MIN, VISIT_MIN, 4, CN_WINDOW_DELAY};
-static const struct policy shared_hot = {CN_US(10), 8, 4, 4, CN_WINDOW_SHARING};
+/** Floods alone get a queue that outlasts a receiver's wait for its CPU. So do any on a path with
+ * much background loss, where the queue has to outlast retransmit timeouts. */
+static const struct policy alone = {CN_MS(10), 4, VISIT_MIN, VISIT_MIN, 8, CN_WINDOW_DELAY};
+static const struct policy shared = {CN_US(750), 4, VISIT_MIN, VISIT_MIN, 4, CN_WINDOW_DELAY};
+static const struct policy shared_hot = {CN_US(10), 0, 8, 4, 4, CN_WINDOW_SHARING};
 
 static bool is_on(const struct cn_totem *t)
 {
 	return (t->ring->limits.features & CN_FEATURE_CONGESTION) != 0 && t->ring->n_members > 1;
 }
 
+static bool is_long_path(const struct cn_congestion *c)
+{
+	return c->base_hop > HOP_LONG;
+}
+
 static const struct policy *policy_of(const struct cn_totem *t)
 {
-	if (t->traffic == CN_TRAFFIC_BULK) {
+	if (t->traffic == CN_TRAFFIC_BULK || t->congestion.loss.background > CN_LOSS_ALL / 32) {
 		return &alone;
 	}
 	return t->traffic == CN_TRAFFIC_MIXED && cn_instance_is_hot(t) ? &shared_hot : &shared;
 }
 
-/** Derives what a parked holder may send, and what the status shows. */
+/** Our frames tell the others of a long path. Older releases read nothing in that field. */
+static void announce_base(struct cn_totem *t)
+{
+	const struct cn_congestion *c = &t->congestion;
+	const uint32_t hop = is_long_path(c) ? (uint32_t)CN_MIN(c->base_hop, UINT32_MAX) : 0;
+
+	memcpy(t->head + offsetof(struct cn_wire_layout_mcast, node_id), &hop, sizeof hop);
+}
+
+/** Derives what a parked holder may send, what our frames announce, and what the status shows. */
 static void apply(struct cn_totem *t)
 {
 	struct cn_congestion *c = &t->congestion;
@@ -65,8 +83,11 @@ static void apply(struct cn_totem *t)
 	c->window = c->drain_rounds != 0 ? 1 : window;
 	/* One half keeps the path busy while the other is acknowledged. */
 	c->burst = window < ceiling ? (window + 1) / 2 : ceiling;
-	c->gives_way = policy_of(t) == &shared_hot && c->base[CN_TRIP_ROUND].least < t->conf.hot_ns;
+	c->is_shared = t->traffic == CN_TRAFFIC_MIXED && !is_long_path(c);
+	c->gives_way = policy_of(t) == &shared_hot && ROUND_HOPS * c->base_hop < t->conf.hot_ns;
+	announce_base(t);
 	t->stats.congestion_window = window;
+	t->stats.congestion_long_path = is_long_path(c);
 	if (window == ceiling) {
 		t->stats.congestion_limit = CN_WINDOW_FLOW_CONTROL;
 	} else if (window == c->loss.window) {
@@ -76,15 +97,20 @@ static void apply(struct cn_totem *t)
 	}
 }
 
+static void forget_loss(struct cn_totem *t)
+{
+	cn_congestion_loss_init(&t->congestion.loss, t->ring->limits.window_size, t->ring->stable);
+}
+
 void cn_congestion_start(struct cn_totem *t)
 {
-	struct cn_congestion *c = &t->congestion;
-
-	*c = (struct cn_congestion){.window = CN_TOTEM_WINDOW_MAX,
+	t->congestion = (struct cn_congestion){.window = CN_TOTEM_WINDOW_MAX,
 		.burst = CN_TOTEM_WINDOW_MAX,
 		.delay_window = VISIT_MIN};
-	cn_congestion_loss_init(&c->loss, t->ring->limits.window_size, t->ring->stable);
+	forget_loss(t);
+	announce_base(t);
 	t->stats.congestion_window = 0;
+	t->stats.congestion_long_path = 0;
 	t->stats.congestion_limit = CN_WINDOW_UNCONTROLLED;
 	if (is_on(t)) {
 		apply(t);
@@ -101,102 +127,131 @@ void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic)
 	}
 	/* Only a flood can raise the window, so an old loss would hold back the next one. */
 	if (traffic == CN_TRAFFIC_LIGHT && !t->congestion.is_loaded) {
-		cn_congestion_loss_init(
-			&t->congestion.loss, t->ring->limits.window_size, t->ring->stable);
+		forget_loss(t);
 	}
 	apply(t);
 }
 
 /**
  * Any sample can lower the base. To raise it takes two in a row on an empty path, so that one late
- * answer does not. No rotation is faster than a round: a short rotation also lowers the base of
- * rounds, and that is the least base of rotations.
- *
- * @return the base round trip of this kind; 0: unknown
+ * answer does not.
  */
-static cn_ns update_base(struct cn_congestion *c, enum cn_trip kind, bool is_empty, cn_ns rtt)
+static void update_base(struct cn_congestion *c, const struct sample *s)
 {
-	struct cn_base_trip *base = &c->base[kind];
-	struct cn_base_trip *round = &c->base[CN_TRIP_ROUND];
+	const cn_ns hop = s->rtt / s->hops + 1;
 
-	if (is_empty) {
-		base->least = base->last;
-		base->last = rtt;
+	if (s->is_empty && c->last_empty_hop != 0) {
+		c->base_hop = c->last_empty_hop;
 	}
-	base->least = cn_ns_min(base->least, rtt);
-	round->least = cn_ns_min(round->least, rtt);
-	return CN_MAX(base->least, round->least);
+	c->last_empty_hop = s->is_empty ? hop : 0;
+	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, hop) : hop;
+}
+
+/**
+ * The token can outrun the frames for a rotation or two, so one short round trip proves no rate.
+ *
+ * @return the frames that the path delivers in a time, up to `most`
+ */
+static uint32_t frames_in(
+	const struct cn_congestion *c, const struct sample *s, cn_ns time, uint32_t most)
+{
+	return (uint32_t)CN_MIN(s->ahead * time / (CN_MAX(s->rtt, c->loaded_rtt) + 1), most);
 }
 
 /*
- * The window rises fast and falls slowly, so that a member's stall costs little of it, once. The
- * token can outrun the frames for a rotation or two, so one short round trip proves no capacity.
+ * The formula of congestion.h. The window rises to it at once, but falls by a fraction in each slow
+ * round trip, so that a member's stall costs little of it, once.
  */
-static void update_window(struct cn_totem *t, const struct sample *s, cn_ns base)
+static void update_windows(struct cn_totem *t, const struct sample *s)
 {
 	struct cn_congestion *c = &t->congestion;
+	const struct cn_ring *r = t->ring;
 	const struct policy *policy = policy_of(t);
-	const cn_ns target = 2 * base + policy->queueing;
+	const uint32_t ceiling = r->limits.window_size;
+	const cn_ns base = c->base_hop * s->hops;
+	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	uint32_t window = c->delay_window;
-	uint32_t fits;
 
 	if (c->is_loaded) {
-		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 		c->has_queued = c->loaded_rtt > target / 2;
 		window -= s->rtt > target ? window / policy->decay : 0;
 	}
-	fits = (uint32_t)CN_MIN(s->ahead * target / (CN_MAX(s->rtt, c->loaded_rtt) + 1), s->most);
-	window = CN_MIN(CN_MAX(window, fits), t->ring->limits.window_size);
-	c->delay_window = CN_MAX(window, policy->floor);
-}
-
-/* A holder without a backlog does not drain the path: that would delay its next message. */
-static void schedule_drain(struct cn_congestion *c, bool is_empty, bool has_backlog)
-{
-	const uint32_t after = c->has_queued && c->delay_window < c->loss.ceiling
-				       ? DRAIN_AFTER_LIMITED
-				       : DRAIN_AFTER;
-
-	if (is_empty) {
-		c->loaded_rounds = 0;
-		c->drain_rounds -= c->drain_rounds != 0;
-	} else if (c->is_loaded && has_backlog &&
-		   (++c->loaded_rounds >= after || c->base[CN_TRIP_ROUND].least == 0)) {
-		c->drain_rounds = DRAIN_ROUNDS;
-	}
+	window = CN_MAX(window, frames_in(c, s, target, s->most));
+	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
+	t->stats.congestion_events +=
+		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
+			frames_in(c, s, 2 * base, ceiling), r->stable, r->high_seq);
 }
 
 static void take_sample(struct cn_totem *t, const struct sample *s)
 {
 	struct cn_congestion *c = &t->congestion;
-	const struct cn_ring *r = t->ring;
-	const uint32_t floor = policy_of(t)->visit_floor;
 
-	c->is_loaded = s->flight >= CN_MIN(floor, c->loss.window / 2);
-	update_window(t, s, update_base(c, s->kind, s->is_empty, s->rtt));
-	t->stats.congestion_events += cn_congestion_loss_update(
-		&c->loss, c->is_loaded ? s->flight : 0, r->stable, r->high_seq);
-	if (s->kind == CN_TRIP_ROUND) {
-		schedule_drain(c, s->is_empty, r->cbl != 0);
+	c->is_loaded = s->flight >= CN_MIN(policy_of(t)->visit_floor, c->loss.window / 2);
+	if (c->is_loaded) {
+		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 	}
-	apply(t);
+	update_base(c, s);
+	if (is_long_path(c)) {
+		c->delay_window = t->ring->limits.window_size;
+		forget_loss(t);
+	} else {
+		update_windows(t, s);
+	}
+}
+
+/**
+ * Round trips far above the base make a drain cheap, and may mean that the base is out of date. A
+ * window that is open on a short path has nothing to gain from one.
+ *
+ * @return the round trips from one drain to the next; a power of two, so that members with
+ *         different periods still drain in the same rotations
+ */
+static uint32_t drain_period(const struct cn_congestion *c, uint32_t hops)
+{
+	const bool is_open =
+		CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling && !is_long_path(c);
+	/* Members that sleep take longer for a drain than a LAN's base suggests. */
+	const cn_ns interval = DRAIN_PERIOD * CN_MAX(c->base_hop, HOP_LONG / 4) * hops;
+	uint32_t period = is_open ? DRAIN_PERIOD : 2 * DRAIN_ROTATIONS;
+
+	while (period < DRAIN_PERIOD && period * c->loaded_rtt < interval) {
+		period *= 2;
+	}
+	return period;
+}
+
+/* A holder without a backlog does not drain the path: that would delay its next message. */
+static void schedule_drain(struct cn_congestion *c, bool is_empty, bool has_backlog)
+{
+	if (is_empty) {
+		c->loaded_rounds = 0;
+		c->drain_rounds -= c->drain_rounds != 0;
+	} else if (c->is_loaded && has_backlog &&
+		   ++c->loaded_rounds >= drain_period(c, ROUND_HOPS)) {
+		c->drain_rounds = DRAIN_ROUNDS;
+	}
 }
 
 void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt)
 {
-	/* An answer within the caller's step has that step's time, so it counts as the fastest yet.
-	 */
+	struct cn_congestion *c = &t->congestion;
+
+	if (!is_on(t)) {
+		return;
+	}
+	/* An answer within the caller's step has that step's time. It counts as the fastest yet. */
 	if (rtt >> CN_PARK_STAMP_SHIFT == 0) {
-		rtt = CN_MAX(t->congestion.base[CN_TRIP_ROUND].least, CN_US(1));
+		rtt = CN_MAX(ROUND_HOPS * c->base_hop, CN_US(1));
 	}
-	if (is_on(t)) {
-		take_sample(t, &(struct sample){.kind = CN_TRIP_ROUND,
-				       .rtt = rtt,
-				       .flight = flight,
-				       .ahead = flight,
-				       .most = 2 * flight,
-				       .is_empty = flight <= 1});
-	}
+	take_sample(t, &(struct sample){.rtt = rtt,
+			       .hops = ROUND_HOPS,
+			       .flight = flight,
+			       .ahead = flight,
+			       .most = 2 * flight,
+			       .is_empty = flight <= 1});
+	schedule_drain(c, flight <= 1, t->ring->cbl != 0);
+	apply(t);
 }
 
 /*
@@ -213,17 +268,19 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 	const uint32_t retransmits = CN_MIN(tok->fcc - r->trc - fresh, c->duplicates);
 	const uint32_t flight = fresh + retransmits + c->sent;
 	const uint32_t ahead = CN_MIN(flight, c->last_flight);
-	const bool is_light = flight <= r->n_members;
 
 	c->loss.retransmits += retransmits;
 	c->last_flight = flight;
-	take_sample(t, &(struct sample){.kind = CN_TRIP_ROTATION,
-			       .rtt = rtt,
+	/* A member with an outdated base would starve beside one that fills the fixed window, and
+	 * would never find the path empty. The sample below bounds what it takes over. */
+	c->base_hop = CN_MAX(c->base_hop, c->announced_hop);
+	take_sample(t, &(struct sample){.rtt = rtt,
+			       .hops = r->n_members,
 			       .flight = flight,
 			       .ahead = ahead,
 			       .most = ahead + (r->aru_count == 0 ? ahead : ahead / 8),
-			       .is_empty = is_light && c->was_light});
-	c->was_light = is_light;
+			       .is_empty = flight <= r->n_members});
+	apply(t);
 }
 
 /**
@@ -241,27 +298,37 @@ static uint32_t share_of(const struct cn_ring *r, const struct cn_token *tok, ui
 		window / r->n_members);
 }
 
+/*
+ * The token's number makes all members drain the path in the same rotations. Each plays the whole
+ * drain or none of it. Otherwise some would find a new base, and the others keep the old one.
+ */
+static bool is_drain_visit(const struct cn_totem *t, const struct cn_token *tok)
+{
+	const struct cn_congestion *c = &t->congestion;
+	const uint32_t n_members = t->ring->n_members;
+	const uint32_t rotation = tok->token_seq / n_members;
+
+	return c->rotation_drains ? rotation % DRAIN_ROTATIONS != 0
+				  : c->is_loaded && rotation % drain_period(c, n_members) == 0;
+}
+
 uint32_t cn_congestion_visit(
 	struct cn_totem *t, const struct cn_token *tok, cn_ns rotation, uint32_t allowed)
 {
 	struct cn_congestion *c = &t->congestion;
 	const struct cn_ring *r = t->ring;
-	const uint32_t period =
-		c->delay_window < c->loss.ceiling ? DRAIN_PERIOD_LIMITED : DRAIN_PERIOD;
 
 	if (!is_on(t)) {
 		return allowed;
 	}
+	c->rotation_drains = is_drain_visit(t, tok);
 	if (rotation != 0) {
 		take_rotation(t, tok, rotation);
 	} else {
 		c->last_flight = 0;
-		c->was_light = false;
 	}
 	c->duplicates = 0;
-	/* The token's number makes all members drain the path in the same rotations. */
-	c->rotation_drains = (c->is_loaded || c->rotation_drains) &&
-			     tok->token_seq / r->n_members % period < DRAIN_ROTATIONS;
+	c->announced_hop = 0;
 	if (c->rotation_drains) {
 		return CN_MIN(allowed, 1u);
 	}

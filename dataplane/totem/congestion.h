@@ -4,11 +4,21 @@
  * Frames beyond what the path carries wait in a queue, where every other message waits behind them.
  *
  * The congestion window bounds the frames in flight: those of one rotation, or those that a parked
- * holder has not seen acknowledged. It is what the path delivers in two base round trips and a
- * queueing delay that depends on who else uses the ring. Loss can lower it (congestion_loss.h).
+ * holder has not seen acknowledged. Each round trip gives a rate, its frames divided by its time:
  *
- * The base round trip is that of an empty path. A flood never shows it, and a path can change, so
- * floods drain the path now and then: they send single frames for a few round trips.
+ *     window = rate * max(2 * base + queueing, 4 * base)
+ *
+ * - `base` is the round trip of the empty path. A flood never shows it, and a path can change, so
+ *   floods *drain* the path now and then: they send single frames for a few round trips.
+ * - `rate * 2 * base` is the *pipe*, which keeps the path busy. Loss can take the rest of the
+ *   window away, but never the pipe (congestion_loss.h).
+ * - `queueing` is 10 us to 10 ms, by who else uses the ring.
+ * - A rotation can idle the path for one base, so four keep most of the rate. A hot ring with
+ *   short messages does without that term.
+ *
+ * On a *long path*, with a base above 2 ms, the window is fixed at that of flow control. There a
+ * repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that another
+ * flow keeps full is a long path too: a smaller window would only leave that flow the link.
  *
  * @source Cardwell et al., "BBR: Congestion-Based Congestion Control", ACM Queue 14(5), 2016
  */
@@ -18,35 +28,32 @@
 #include "dataplane/totem/congestion_loss.h"
 #include "dataplane/totem/totem.h"
 
-/** What a round trip is measured on. */
-enum cn_trip { CN_TRIP_ROUND, CN_TRIP_ROTATION, CN_TRIP_N };
-
-/** The round trip of an empty path; 0: not measured yet. */
-struct cn_base_trip {
-	cn_ns least;
-	cn_ns last; /**< the newest sample */
-};
-
 /** Lives as long as a ring. */
 struct cn_congestion {
-	uint32_t window; /**< of a parked holder, now [frames] */
-	uint32_t burst;  /**< most that it sends at once */
-	bool gives_way;  /**< a flood pauses for each short message, since a hop costs little */
+	/* What a parked holder may do now. */
+	uint32_t window; /**< frames that may be in flight */
+	uint32_t burst;  /**< frames that it sends at once */
+	bool is_shared;  /**< the queues are kept short for other clients' short messages */
+	bool gives_way;  /**< a flood also pauses for each of those, since a hop costs little */
 
-	uint32_t delay_window; /**< what the round trips allow */
-	struct cn_base_trip base[CN_TRIP_N];
-	cn_ns loaded_rtt; /**< of the round trips that carried a flood, smoothed */
+	uint32_t delay_window; /**< frames that the formula allows */
 	struct cn_congestion_loss loss;
+	cn_ns base_hop;       /**< the base, divided by its hops; 0: not measured yet */
+	cn_ns last_empty_hop; /**< the same of the last round trip; 0: it met a queue of ours */
+	cn_ns loaded_rtt;     /**< of the round trips that carried a flood, smoothed */
+	bool is_loaded;       /**< the last round trip carried a flood */
+	bool has_queued;      /**< the last flood built a queue; only for the status */
 
+	/* The rotating token. */
 	uint32_t sent;          /**< frames of our last visit */
-	uint32_t last_flight;   /**< of all members, in the last rotation */
-	uint32_t duplicates;    /**< of frames, received since our last visit */
-	bool was_light;         /**< that was at most one frame for each member */
-	bool has_queued;        /**< the last flood built a queue */
-	bool is_loaded;         /**< the last round trip carried a flood */
+	uint32_t last_flight;   /**< frames of all members in the last rotation */
+	uint32_t duplicates;    /**< frames that have arrived twice since our last visit */
+	uint32_t announced_hop; /**< `base_hop` of a member on a long path, since then; or 0 */
 	bool rotation_drains;   /**< our last visit drained the path */
-	uint32_t loaded_rounds; /**< since a round found the path empty */
-	uint32_t drain_rounds;  /**< that still have to find it so */
+
+	/* The parked token. */
+	uint32_t loaded_rounds; /**< rounds behind a flood since the path was last empty */
+	uint32_t drain_rounds;  /**< rounds that still have to find the path empty */
 };
 
 /** Resets the window for the running ring's limits and features. @role owner of t */

@@ -4,22 +4,15 @@
 
 #include "rings/base/bits.h"
 
-/** The share of all frames. */
-#define ALL 65536u
-/** Loss below this share and this count is not worth half of the window. */
-#define SHARE_IGNORED  (ALL / 256)
+/** Loss below this share and this count is not worth a reduction. */
+#define SHARE_IGNORED  (CN_LOSS_ALL / 256)
 #define FRAMES_IGNORED 3u
-/** So much loss may survive two halvings only because the window was many times too large. */
-#define SHARE_HEAVY (ALL / 4)
 /** A period has so many round trips and frames, so that probing loses less than 1 % of them. */
 #define PERIOD_TRIPS  32u
 #define PERIOD_FRAMES 512u
-/** Lossy periods in a row that show background loss: the third had a quarter of the window. */
-#define LOSSY_PERIODS 3u
-/** After so many clean periods the window is past where it last lost frames, and doubles. */
-#define CAREFUL_PERIODS 8u
-/** Background loss is forgotten after so many periods: our own loss may have taken its place. */
-#define BACKGROUND_PERIODS 64u
+/** Background loss is forgotten after so many retransmissions, since overflows of our own may have
+ * taken its place. */
+#define BACKGROUND_FRAMES 16384u
 
 void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uint32_t stable)
 {
@@ -28,31 +21,11 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 
 static void end_clean_period(struct cn_congestion_loss *l, uint32_t share)
 {
-	/* Loss that the halving has hardly lowered was no overflow, so the window may double. */
-	if (l->n_lossy != 0 && share > l->last_share / 4 * 3) {
-		l->n_clean = CAREFUL_PERIODS;
-	}
-	l->n_lossy = 0;
-	l->background = ++l->age % BACKGROUND_PERIODS != 0 ? (3 * l->background + share) / 4 : 0;
+	l->age += l->retransmits;
+	l->background = l->age < BACKGROUND_FRAMES ? share : 0;
+	l->age = l->background != 0 ? l->age : 0;
 	if (2 * l->peak >= l->window) { /* a window that was not used has not been tested */
-		const uint32_t step = l->n_clean < CAREFUL_PERIODS ? l->window / 8 + 1 : l->window;
-
-		l->window = CN_MIN(l->window + step, l->ceiling);
-		l->n_clean++;
-	}
-}
-
-static void end_lossy_period(struct cn_congestion_loss *l, uint32_t share)
-{
-	const bool has_fallen = share < l->last_share / 2;
-	const bool may_fall = share >= SHARE_HEAVY && l->window > CN_LOSS_WINDOW_MIN;
-
-	l->n_clean = 0;
-	if (++l->n_lossy >= LOSSY_PERIODS && !has_fallen && !may_fall) {
-		l->window = l->ceiling;
-		l->background = share;
-		l->n_lossy = 0;
-		l->age = 0;
+		l->window = CN_MIN(l->window + l->window / 8 + 1, l->ceiling);
 	}
 }
 
@@ -60,38 +33,43 @@ static void end_lossy_period(struct cn_congestion_loss *l, uint32_t share)
 static void end_period(struct cn_congestion_loss *l, uint32_t stable)
 {
 	const uint32_t frames = CN_MAX(stable - l->from, 1u);
-	const uint32_t share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * ALL / frames);
+	const uint32_t share =
+		(uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * CN_LOSS_ALL / frames);
 
-	if (l->state == CN_LOSS_REPAIRING) {
-		end_lossy_period(l, share);
-	} else if (l->peak != 0) {
+	if (l->state == CN_LOSS_IRREDUCIBLE) {
+		l->window = l->ceiling;
+		l->background = share;
+		l->age = 0;
+	} else if (l->state == CN_LOSS_COUNTING && l->peak != 0) {
 		end_clean_period(l, share);
 	}
 	l->state = CN_LOSS_COUNTING;
-	l->last_share = share;
 	l->from = stable;
 	l->retransmits = 0;
 	l->peak = 0;
 }
 
 bool cn_congestion_loss_update(
-	struct cn_congestion_loss *l, uint32_t flight, uint32_t stable, uint32_t seq)
+	struct cn_congestion_loss *l, uint32_t flight, uint32_t pipe, uint32_t stable, uint32_t seq)
 {
+	const uint32_t least = CN_MAX(pipe, CN_LOSS_WINDOW_MIN);
 	uint64_t length;
 
 	l->peak = CN_MAX(l->peak, flight);
+	l->window = CN_MAX(l->window, least);
 	length = CN_MAX(PERIOD_TRIPS * l->peak, PERIOD_FRAMES);
-	if (l->state == CN_LOSS_REPAIRING) {
+	if (l->state != CN_LOSS_COUNTING) {
 		if (stable - l->from >= l->until - l->from) {
 			end_period(l, stable);
 		}
 	} else if (l->peak == 0 || stable - l->from >= length) {
 		end_period(l, stable);
 	} else if (l->retransmits >
-		   FRAMES_IGNORED + length * (2 * l->background + SHARE_IGNORED) / ALL) {
-		l->window = CN_MAX(CN_MIN(l->window, l->peak) / 2, CN_LOSS_WINDOW_MIN);
-		l->state = CN_LOSS_REPAIRING;
+		   FRAMES_IGNORED + length * (2 * l->background + SHARE_IGNORED) / CN_LOSS_ALL) {
+		/* The pipe is an estimate, so a window just above it counts as the same. */
+		l->state = l->window > least + least / 4 ? CN_LOSS_REDUCED : CN_LOSS_IRREDUCIBLE;
 		l->until = seq;
+		l->window = CN_MAX(CN_MIN(l->window, l->peak) * 2 / 3, least);
 		return true;
 	}
 	return false;

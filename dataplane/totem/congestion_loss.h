@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The part of congestion control (congestion.h) that answers loss. A switch with small buffers
- * drops frames before its queue shows as delay, so the window is halved when too many frames are
- * retransmitted, and grows slowly while few are.
+ * drops frames before its queue shows as delay. So as in TCP, the window loses a third in a period
+ * with too many retransmissions, and grows by an eighth in any other.
  *
- * A bad cable loses the same share at any window. So loss that survives two halvings is taken as
- * the path's *background loss*: the window opens again, and only loss well above that counts.
+ * Outages and bad cables lose frames at any window, so a reduction has to pay. It ends at the pipe,
+ * where no queue is left to overflow. Loss at that window has another cause, and the reductions are
+ * undone. Its share is the path's *background loss*, and only twice as much counts from then on.
+ *
+ * @source Mascolo et al., "TCP Westwood", MobiCom 2001
  */
 #ifndef CN_CONGESTION_LOSS_H
 #define CN_CONGESTION_LOSS_H
@@ -13,30 +16,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/** The share of all frames. */
+#define CN_LOSS_ALL 65536u
 /** The smallest window that loss causes [frames]. */
 #define CN_LOSS_WINDOW_MIN 4u
 
 enum cn_congestion_loss_state {
 	CN_LOSS_COUNTING,
-	CN_LOSS_REPAIRING /**< the window was halved, and older frames are not stable yet */
+	CN_LOSS_REDUCED,    /**< the window was reduced, and older frames are not stable yet */
+	CN_LOSS_IRREDUCIBLE /**< the same, but it was at the pipe already */
 };
 
-/** Loss is counted in periods of some round trips. Shares are in units of 2^-16. */
+/** Shares are parts of CN_LOSS_ALL, and all else is in frames. */
 struct cn_congestion_loss {
-	uint32_t window;  /**< [frames] */
+	uint32_t window;
 	uint32_t ceiling; /**< its upper bound */
 	enum cn_congestion_loss_state state;
 
 	uint32_t from;        /**< the period has the frames above this one */
-	uint32_t until;       /**< CN_LOSS_REPAIRING: it ends when this one is stable */
+	uint32_t until;       /**< a lossy period ends when this one is stable */
 	uint32_t retransmits; /**< in the period; the caller adds to it */
 	uint32_t peak;        /**< most frames in flight in the period */
 
-	uint32_t n_lossy;    /**< periods in a row that halved the window */
-	uint32_t n_clean;    /**< periods in a row that raised it */
-	uint32_t last_share; /**< lost in the period before */
 	uint32_t background; /**< share that is lost at any window */
-	uint32_t age;        /**< periods since `background` was put to the test */
+	uint32_t age;        /**< retransmissions since `background` was found */
 };
 
 /** Opens the window to `ceiling`; the frames above `stable` count. @role owner of l */
@@ -46,12 +49,13 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
  * Judges the retransmissions so far; to be called once in a round trip.
  *
  * @param flight frames that were in flight; 0 if they were too few to fill any buffer
+ * @param pipe   frames that keep the path busy without a queue, up to the ceiling
  * @param stable all members have the frames up to here
  * @param seq    the highest frame
- * @return true if it has halved the window
+ * @return true if the loss calls for a smaller window
  * @role owner of l
  */
-bool cn_congestion_loss_update(
-	struct cn_congestion_loss *l, uint32_t flight, uint32_t stable, uint32_t seq);
+bool cn_congestion_loss_update(struct cn_congestion_loss *l, uint32_t flight, uint32_t pipe,
+	uint32_t stable, uint32_t seq);
 
 #endif

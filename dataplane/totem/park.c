@@ -15,9 +15,6 @@
 
 /** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u
-/** The same for a flood that does not lend the token. Congestion control needs some rotations in a
- * row to measure the path, and would get none if the token parked between any two messages. */
-#define CALM_VISITS_FLOOD 8u
 
 /** Can the token be parked on this ring? Another member may finish its synchronisation first. */
 static bool is_possible(const struct cn_totem *t)
@@ -118,12 +115,6 @@ static bool pass_objection(const struct cn_totem *t, struct cn_token *tok, cn_ns
 	return false;
 }
 
-static uint32_t calm_visits_needed(const struct cn_totem *t)
-{
-	return t->congestion.is_loaded && !t->congestion.gives_way ? CALM_VISITS_FLOOD
-								   : CALM_VISITS;
-}
-
 bool cn_park_try(struct cn_totem *t, struct cn_token *tok, uint32_t sent, bool repairs, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
@@ -137,7 +128,7 @@ bool cn_park_try(struct cn_totem *t, struct cn_token *tok, uint32_t sent, bool r
 	       !repairs && tok->n_rtr == 0 && r->aru_count == 0 && r->aru == tok->seq;
 	t->park_history.calm_visits = calm ? t->park_history.calm_visits + 1 : 0;
 	/* Beside one frame of another member only if we sent all we had: two are taking turns. */
-	if (t->park_history.calm_visits < calm_visits_needed(t) || t->congestion.rotation_drains ||
+	if (t->park_history.calm_visits < CALM_VISITS || t->congestion.rotation_drains ||
 		(others != 0 && (sent == 0 || cn_send_backlog(t) != 0))) {
 		return false;
 	}

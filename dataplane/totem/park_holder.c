@@ -196,9 +196,9 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 		stamp_frames(t, n, now);
 	}
 	/* If round trips outlast the lease, only marked messages are sent, and a new short one
-	 * would wait for a flood's whole queue. So a full window, which has to wait anyway, marks
-	 * again. */
-	if (!leased && t->traffic == CN_TRAFFIC_MIXED && n != 0 && room(t) == 0) {
+	 * would wait for a flood's whole queue. So a full window marks again. That idles the path
+	 * for a base round trip, which a long path cannot afford. */
+	if (!leased && t->congestion.is_shared && n != 0 && room(t) == 0) {
 		p->marked_at = 0;
 	}
 	return n;

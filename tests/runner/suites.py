@@ -24,7 +24,8 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 DEFERRED = {"lint_format": ("lint", "tidy"), "lint_headers": ("lint", "headers"),
             "dpdk_cards": ("unit", "dpdk"), "sim_failover": ("unit", "swarm"),
             "sim_scale": ("sim", "swarm"), "sim_quorum": ("sim", "swarm"),
-            "sim_hot": ("sim", "swarm"), "ipc_killstep": ("integration", "faults"),
+            "sim_hot": ("sim", "swarm"), "sim_paths": ("sim", "swarm"),
+            "ipc_killstep": ("integration", "faults"),
             "can_fail_new_files": ("lint", "tidy"), "can_fail_tidy_cache": ("lint", "tidy")}
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",

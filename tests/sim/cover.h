@@ -74,7 +74,7 @@ enum cn_cover_fault {
 	X(OFFER_ACCEPTED, "offers accepted")                                         \
 	X(OFFER_OPEN, "open offers sent in a recovery")                              \
 	X(INTERLEAVED, "frames that passed a half-sent message")                     \
-	X(WINDOW_HALVED, "congestion windows that loss halved")                      \
+	X(WINDOW_HALVED, "congestion windows that loss reduced")                     \
 	X(LOAN, "tokens that a flood lent")                                          \
 	X(TRAILER, "parked tokens handed over in a frame")                           \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \

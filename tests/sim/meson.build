@@ -62,6 +62,11 @@ sim_sharing = executable('sim_sharing', 'scenario/sim_sharing.c', 'scenario/shar
   'scenario/scenario.c', 'seeds.c', dependencies: dep_sim)
 test('sim_sharing', sim_sharing, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
 
+sim_paths = executable('sim_paths', 'scenario/sim_paths.c', 'scenario/path_play.c',
+  'scenario/sharing_load.c', 'scenario/scenario.c', 'seeds.c',
+  dependencies: [dep_sim, cc.find_library('m')])
+test('sim_paths', sim_paths, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
+
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/detector_notes.c', 'quorum/plays/plays.c',
   'quorum/plays/leases.c', 'quorum/plays/outsiders.c', 'quorum/plays/choice.c',

@@ -620,6 +620,17 @@ uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret)
 	return len;
 }
 
+cn_ns cn_net_fill_uplink(struct cn_net *n, uint32_t idx, uint32_t bytes)
+{
+	return cn_switch_ingress(&n->sim->opt.net_switch, &n->port[idx], bytes, n->sim->now);
+}
+
+cn_ns cn_net_fill_port(struct cn_net *n, uint32_t idx, uint32_t bytes)
+{
+	(void)cn_switch_egress(&n->sim->opt.net_switch, &n->port[idx], bytes, n->sim->now);
+	return n->port[idx].egress_free_at - n->sim->now;
+}
+
 uint64_t cn_net_switch_drops(const struct cn_net *n)
 {
 	return n->switch_drops;

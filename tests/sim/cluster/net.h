@@ -78,6 +78,12 @@ void cn_net_carry(struct cn_net *n, uint32_t from, uint32_t to, const void *data
 /** Moves the oldest packet of a buffer that has one to ret[CN_FRAME_MAX]. @return its length */
 uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret);
 
+/** Another flow queues bytes on a node's link to the switch. @return the time until they leave */
+cn_ns cn_net_fill_uplink(struct cn_net *n, uint32_t idx, uint32_t bytes);
+
+/** The same at the switch's port to that node. If they are dropped, the flow waits as long. */
+cn_ns cn_net_fill_port(struct cn_net *n, uint32_t idx, uint32_t bytes);
+
 /** Packets that the switch has dropped because a buffer was full. */
 uint64_t cn_net_switch_drops(const struct cn_net *n);
 

@@ -51,23 +51,27 @@ static struct counts count(const struct cn_sim *s)
 	return sum;
 }
 
-/** The daemon's defaults. */
+void cn_sharing_options(uint32_t n_nodes, bool hot, struct cn_sim_options *ret)
+{
+	cn_swarm_quiet(n_nodes, ret);
+	ret->latency = hot ? CN_US(3) : CN_US(30);
+	ret->hot = hot ? CN_TOTEM_HOT_NS : 0;
+	ret->lease = CN_MS(5);
+	ret->token = CN_MS(3000);
+	ret->retransmit = CN_MS(714);
+	ret->hold = CN_MS(561);
+	ret->consensus = CN_MS(3600);
+	ret->rx_queue = 1024;
+	ret->window_frames = 4096;
+	ret->unicast = true;
+	ret->accelerated_window = UINT32_MAX;
+}
+
 static struct cn_sim *open_sim(const struct cn_sharing_setup *setup, enum cn_sharing_window window)
 {
 	struct cn_sim_options o;
 
-	cn_swarm_quiet(setup->n_nodes, &o);
-	o.latency = setup->hot ? CN_US(3) : CN_US(30);
-	o.hot = setup->hot ? CN_TOTEM_HOT_NS : 0;
-	o.lease = CN_MS(5);
-	o.token = CN_MS(3000);
-	o.retransmit = CN_MS(714);
-	o.hold = CN_MS(561);
-	o.consensus = CN_MS(3600);
-	o.rx_queue = 1024;
-	o.window_frames = 4096;
-	o.unicast = true;
-	o.accelerated_window = UINT32_MAX;
+	cn_sharing_options(setup->n_nodes, setup->hot, &o);
 	o.net_switch = setup->links;
 	o.net_switch.no_multicast = true;
 	o.release_070 = window != CN_SHARING_CONTROLLED;

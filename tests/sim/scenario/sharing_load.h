@@ -40,6 +40,9 @@ struct cn_sharing_result {
 	struct cn_check check; /**< the usual predicates */
 };
 
+/** The daemon's default settings, on a LAN. */
+void cn_sharing_options(uint32_t n_nodes, bool hot, struct cn_sim_options *ret);
+
 /** Forms a ring, floods it until its windows have settled, and then measures. */
 void cn_sharing_play(const struct cn_sharing_setup *setup, enum cn_sharing_window window,
 	struct cn_sharing_result *ret);

@@ -117,7 +117,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 40000, GBIT(10), .loss_ppm = 10000}},
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 40000, GBIT(1), .rtt = CN_MS(20), .loss_ppm = 10000}},
 	{as_uncontrolled, {8, CN_FLOOD_OWN, 20000, GBIT(10), .loss_ppm = 10000}},
-	{as_uncontrolled, {3, CN_FLOOD_OWN, 20000, GBIT(1), .loss_ppm = 50000}},
+	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
 #define N_SHORT_FORM 12u

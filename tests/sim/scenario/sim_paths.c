@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Congestion control does no harm. Each seed is a path with any number of impairments, which is
+ * played with the control and without. The first seeds are the paths of `directed`, and the others
+ * are drawn. Predicates, beside the usual ones:
+ *
+ * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
+ *     2 s or 50 round trips after their start, or after a burst of loss.
+ * E2  Once the path has healed from that burst, the ring is never silent for much longer than that.
+ */
+#include "tests/sim/scenario/path_play.h"
+#include "tests/sim/seeds.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#define KIB 1024u
+/** The longest queue of another flow, in time. */
+#define FOREIGN_MS 200u
+#define RATE_LEAST 0.8
+/** One timeout can decide a short play. So a drawn path fails only by the mean of many plays, each
+ * with other losses and twice as long as the one before. */
+#define WINDOWS_LEAST 8u
+#define WINDOWS_MOST  256u
+#define PLAYS_MOST    10u
+/** The timeouts of the token and of consensus, and the windows that a ring may hold undelivered. */
+#define NEW_RING         CN_MS(6600)
+#define RECOVERY_WINDOWS 8u
+
+#define RING(n, floods, rate)    .n_nodes = (n), .flooders = (floods), .short_rate = (rate)
+#define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
+#define SLOW_HOSTS               LINKS(100, 10000, 8192)
+#define OUTAGE(us, period_us)    .outage = CN_US(us), .outage_period = CN_US(period_us)
+#define DIRECTED_WINDOWS         24u
+
+/** Each needs a rule of the control. One play decides these. */
+static const struct cn_path_setup directed[] = {
+	/* clang-format off */
+	/* Long paths. */
+	{RING(3, 1, 0), SLOW_HOSTS, .rtt = CN_MS(20), OUTAGE(50000, 2000000)},
+	{RING(3, 1, 0), SLOW_HOSTS, .rtt = CN_MS(2), OUTAGE(20000, 500000)},
+	{RING(3, 1, 0), SLOW_HOSTS, .rtt = CN_MS(20), .burst_ppm = 300000, .burst = CN_SEC(2)},
+	{RING(5, 2, 0), LINKS(365, 33, 1719), .rtt = CN_US(660), .foreign_bytes = 979 * KIB},
+	{RING(3, 1, 25), SLOW_HOSTS, .rtt = CN_MS(6)},
+	{RING(7, 0x21, 0), .hot = true, .is_new = true, LINKS(240, 10000, 4096), .rtt = CN_MS(38)},
+	{RING(6, 3, 0), .is_staggered = true, SLOW_HOSTS, .rtt = CN_MS(20)},
+	{RING(7, 2, 3), .links = {74, 416, 2880 * KIB}, .rtt = CN_MS(21)},
+	{RING(2, 1, 15), .is_new = true, LINKS(50000, 900, 107), .rtt = CN_MS(18)},
+	/* Short paths. */
+	{RING(4, 2, 0), .is_new = true, LINKS(42000, 17000, 3170), .rtt = CN_US(273),
+		OUTAGE(100, 4000), .foreign_bytes = 1290 * KIB},
+	{RING(8, 2, 1000), .is_new = true, LINKS(50000, 300, 4096), .rtt = CN_US(400)},
+	{RING(2, 2, 30), LINKS(1000, 10000, 4096), .rtt = CN_US(20), .loss_ppm = 80000},
+	/* clang-format on */
+};
+
+/** @return a number of which each order of magnitude is as likely as any other */
+static uint64_t draw_log(struct cn_rng *r, uint64_t least, uint64_t most)
+{
+	const double fraction = (double)cn_rng_below(r, CN_PPM) / CN_PPM;
+
+	return (uint64_t)((double)least * pow((double)most / (double)least, fraction));
+}
+
+static bool one_in(struct cn_rng *r, uint32_t n)
+{
+	return cn_rng_below(r, n) == 0;
+}
+
+/** The bottleneck is at the hosts, which have long queues, or at the ports of the switch. */
+static void draw_links(struct cn_rng *r, struct cn_path_setup *p)
+{
+	const uint32_t mbit = (uint32_t)draw_log(r, 20, one_in(r, 2) ? 1000 : 100000);
+	const uint32_t faster = (uint32_t)draw_log(r, mbit, CN_MIN(100 * mbit, 100000u));
+	const bool is_at_hosts = one_in(r, 3);
+
+	p->links = (struct cn_switch_conf){.sender_mbit = is_at_hosts ? mbit : faster,
+		.port_mbit = is_at_hosts ? faster : mbit,
+		.buffer_bytes = KIB * (uint32_t)(one_in(r, 3) ? draw_log(r, 48, 512)
+							      : draw_log(r, 1024, 8192)),
+		.no_multicast = !one_in(r, 3)};
+	p->rtt = draw_log(r, one_in(r, 2) ? CN_US(5) : CN_MS(1), CN_MS(60));
+}
+
+/** Times follow the path's speed, or a fast one would meet no outage in its play. */
+static void draw_impairments(struct cn_rng *r, struct cn_path_setup *p)
+{
+	const cn_ns window_time = cn_path_window_time(p);
+
+	if (one_in(r, 4)) {
+		p->loss_ppm = (uint32_t)draw_log(r, 100, 50000);
+	}
+	if (one_in(r, 4)) {
+		p->burst_ppm = (uint32_t)cn_rng_range(r, 50000, 400000);
+		p->burst = cn_ns_min(window_time * draw_log(r, 2, 200), CN_SEC(2));
+	}
+	if (one_in(r, 4)) {
+		p->outage_period = cn_ns_min(window_time * draw_log(r, 8, 128), CN_SEC(4));
+		p->outage = p->outage_period * draw_log(r, 10, 100) / 1000;
+	}
+	if (one_in(r, 5)) {
+		const uint32_t mbit = CN_MIN(p->links.sender_mbit, p->links.port_mbit);
+		const uint32_t most = CN_MIN(FOREIGN_MS * 125 * mbit, 2048 * KIB);
+
+		p->foreign_bytes = CN_MIN(p->links.buffer_bytes, most) / 100 *
+				   (uint32_t)cn_rng_range(r, 30, 90);
+	}
+}
+
+static struct cn_path_setup draw(uint64_t seed)
+{
+	struct cn_rng r = cn_rng_init(seed, 0);
+	struct cn_path_setup p = {.seed = seed};
+	uint64_t all;
+
+	p.n_nodes = (uint32_t)draw_log(&r, 2, 9);
+	all = (UINT64_C(1) << p.n_nodes) - 1;
+	p.flooders = one_in(&r, 3) ? cn_rng_range(&r, 1, all) : cn_rng_range(&r, 1, 2);
+	p.short_rate = one_in(&r, 3) ? 0 : (uint32_t)draw_log(&r, 1, 1000);
+	p.hot = p.short_rate == 0 && one_in(&r, 3);
+	p.is_new = one_in(&r, 2);
+	draw_links(&r, &p);
+	draw_impairments(&r, &p);
+	p.is_staggered = (p.flooders & (p.flooders - 1)) != 0 && one_in(&r, 2);
+	return p;
+}
+
+static void print_path(const struct cn_path_setup *p)
+{
+	printf("%u nodes%s%s%s%s, floods %#lx, %u short/s; %u/%u Mbit/s, %u KiB, %.3f ms; loss "
+	       "%.2f %%, "
+	       "burst %.0f %% for %.1f ms, outage %.1f in %.1f ms, another flow's %u KiB\n",
+		p->n_nodes, p->hot ? ", hot" : "", p->is_new ? ", new" : "",
+		p->is_staggered ? ", staggered" : "", p->links.no_multicast ? "" : ", multicast",
+		(unsigned long)p->flooders, p->short_rate, p->links.sender_mbit, p->links.port_mbit,
+		p->links.buffer_bytes / KIB, (double)p->rtt / 1e6, p->loss_ppm / 1e4,
+		p->burst_ppm / 1e4, (double)p->burst / 1e6, (double)p->outage / 1e6,
+		(double)p->outage_period / 1e6, p->foreign_bytes / KIB);
+}
+
+static void print_result(const char *name, const struct cn_path_result *r)
+{
+	printf("  %s: %.2f MB/s, %.1f %% dropped, short %.0f us, silent %.0f ms", name, r->mb_s,
+		r->dropped, r->short_us, (double)r->silence / 1e6);
+}
+
+/**
+ * A path that goes on losing has not healed. On a slow one, each repair waits in the queues. If the
+ * burst has lost the token for good, a new ring has to form and to recover the old one's frames.
+ */
+static void check_silence(
+	const struct cn_path_setup *path, const struct cn_path_result *r, struct cn_check *ret)
+{
+	const cn_ns window_time = cn_path_window_time(path);
+	const cn_ns new_ring = r->is_same_ring ? 0 : NEW_RING + RECOVERY_WINDOWS * window_time;
+
+	if (path->burst != 0 && path->loss_ppm == 0 && path->outage == 0 && r->dropped < 1 &&
+		r->silence > cn_path_allowance(path) + 2 * window_time + new_ring) {
+		cn_check_fail(ret, "E2", CN_TRACE_NONE, "nothing is delivered for %.0f ms",
+			(double)r->silence / 1e6);
+	}
+}
+
+static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
+{
+	const bool is_directed = seed - 1 < CN_ARRAY_LEN(directed);
+	struct cn_path_setup path = is_directed ? directed[seed - 1] : draw(seed);
+	uint32_t windows = is_directed ? DIRECTED_WINDOWS : WINDOWS_LEAST;
+	double sum_with = 0, sum_without = 0;
+	uint32_t n = 0;
+
+	(void)marks;
+	if (verbose) {
+		printf("seed %lu: ", (unsigned long)seed);
+		print_path(&path);
+	}
+	do {
+		const struct cn_path_result with =
+			cn_path_play(&path, true, windows, n == 0 ? ret : NULL);
+		const struct cn_path_result without = cn_path_play(&path, false, windows, NULL);
+
+		sum_with += (double)without.time * with.mb_s;
+		sum_without += (double)without.time * without.mb_s;
+		if (verbose) {
+			printf("%6u windows: %.2f", windows, sum_with / sum_without);
+			print_result("with", &with);
+			print_result("without", &without);
+			putchar('\n');
+		}
+		check_silence(&path, &with, ret);
+		path.seed = cn_trace_mix(path.seed, n);
+		windows = CN_MIN(2 * windows, WINDOWS_MOST);
+	} while (sum_with < RATE_LEAST * sum_without && !is_directed && ++n < PLAYS_MOST);
+	if (sum_with < RATE_LEAST * sum_without) {
+		cn_check_fail(ret, "E1", CN_TRACE_NONE, "the floods have %.2f of their rate",
+			sum_with / sum_without);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){
+			.name = "sim_paths", .n_seeds = 40, .n_full = 2000, .run = run_seed});
+}

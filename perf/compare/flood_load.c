@@ -6,8 +6,10 @@
  *
  *     send, receive  a member of the group that is flooded with messages of 64 KiB
  *     ask, echo      a member of another group, with one question of 64 bytes in flight
+ *     tick RATE      a member of that group, which sends so many such messages a second
  */
 #include "perf/percentile.h"
+#include "rings/base/bits.h"
 #include "rings/base/clock.h"
 
 #include <corosync/cpg.h>
@@ -28,10 +30,11 @@
 /** Between an answer and the next question. */
 #define PAUSE_MS 2
 
-enum role { SEND, RECEIVE, ASK, ECHO, ROLES };
+enum role { SEND, RECEIVE, ASK, ECHO, TICK, ROLES };
 
 static enum role role;
 static size_t message_len;
+static cn_ns tick_ns;
 static unsigned own_nodeid;
 static uint64_t n_bytes;
 static cn_ns due_at = CN_NEVER; /* of the next message */
@@ -102,8 +105,8 @@ static int send_if_due(cpg_handle_t handle)
 		return RETRY_MS;
 	}
 	message[0]++;
-	due_at = role == SEND ? 0 : CN_NEVER;
-	return role == SEND ? 0 : -1;
+	due_at = role == SEND || role == TICK ? now + tick_ns : CN_NEVER;
+	return due_at == CN_NEVER ? -1 : 0;
 }
 
 /** An open question counts with its age if no answer took longer. @return false: end of input */
@@ -140,13 +143,15 @@ static void await_join(cpg_handle_t handle)
 
 int main(int argc, char **argv)
 {
-	static const char *const names[ROLES] = {"send", "receive", "ask", "echo"};
+	static const char *const names[ROLES] = {"send", "receive", "ask", "echo", "tick"};
 
-	while (argc == 2 && role < ROLES && strcmp(argv[1], names[role]) != 0) {
+	while (argc >= 2 && role < ROLES && strcmp(argv[1], names[role]) != 0) {
 		role++;
 	}
-	if (argc != 2 || role == ROLES) {
-		(void)fputs("usage: flood-load send|receive|ask|echo\n", stderr);
+	if (role == TICK && argc == 3) {
+		tick_ns = CN_SEC(1) / CN_MAX(strtoul(argv[2], NULL, 10), 1ul);
+	} else if (argc != 2 || role >= TICK) {
+		(void)fputs("usage: flood-load send|receive|ask|echo|tick RATE\n", stderr);
 		return 2;
 	}
 	const bool is_flood = role == SEND || role == RECEIVE;

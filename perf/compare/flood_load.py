@@ -3,7 +3,7 @@
 
 import subprocess
 import time
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, contextmanager
 
 import netns
@@ -21,7 +21,7 @@ WARM_UP_S = 0.5
 def member(cluster: netns.Cluster, program: str, host: int, role: str) -> Iterator[Console]:
     """It has joined when the block begins."""
     console = Console(f"flood-load {role} on host {host}", cluster.popen(
-        host, [program, role], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE),
+        host, [program, *role.split()], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE),
         PATIENCE_S)
     try:
         console.report()
@@ -31,7 +31,8 @@ def member(cluster: netns.Cluster, program: str, host: int, role: str) -> Iterat
 
 
 @contextmanager
-def flooding(cluster: netns.Cluster, program: str, senders: Collection[int]) -> Iterator[Figures]:
+def flooding(cluster: netns.Cluster, program: str, senders: Collection[int],
+             warm_up: Callable[[], None] = lambda: time.sleep(WARM_UP_S)) -> Iterator[Figures]:
     """Every host has a member. Afterwards the figures have the slowest one's rate in the block."""
     with ExitStack() as stack:
         members = {host: stack.enter_context(
@@ -39,7 +40,7 @@ def flooding(cluster: netns.Cluster, program: str, senders: Collection[int]) -> 
             for host in cluster.nodes}
         for host in senders:
             members[host].ask("start")
-        time.sleep(WARM_UP_S)
+        warm_up()
         for console in members.values():
             console.report()
         figures: Figures = {}

@@ -6,8 +6,8 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 import netns
 from cpg_load import finish
@@ -54,6 +54,9 @@ def delayed(cluster: netns.Cluster, program: str, round_trip_ms: int) -> Iterato
             cluster.run(host, ["sh", "-ec", f"""
                 ip link set delay address {link["address"]} txqueuelen 10000 up
                 echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter
+                for group in $(ip -4 maddr show dev eth0 | grep -o '239[.0-9]*'); do
+                    ip addr add $group/32 dev delay autojoin
+                done
                 tc qdisc add dev eth0 ingress
                 tc filter add dev eth0 ingress protocol ip u32 match u32 0 0 \
                     action mirred egress redirect dev delay"""])
@@ -62,21 +65,34 @@ def delayed(cluster: netns.Cluster, program: str, round_trip_ms: int) -> Iterato
 
 
 @contextmanager
-def stalling(cluster: netns.Cluster, host: int, stall_ms: int, period_ms: int) -> Iterator[None]:
-    """The host's daemon is stopped once in each period."""
-    def stall() -> None:
-        while not over.wait((period_ms - stall_ms) / 1e3):
-            cluster.pause(host)
-            time.sleep(stall_ms / 1e3)
-            cluster.resume(host)
+def periodically(fault: Callable[[bool], None], length_ms: int, period_ms: int) -> Iterator[None]:
+    """Turns a fault on for a time in each period."""
+    def repeat() -> None:
+        while not over.wait((period_ms - length_ms) / 1e3):
+            fault(True)
+            time.sleep(length_ms / 1e3)
+            fault(False)
 
-    over, thread = threading.Event(), threading.Thread(target=stall)
+    over, thread = threading.Event(), threading.Thread(target=repeat)
     thread.start()
     try:
         yield
     finally:
         over.set()
         thread.join()
+
+
+def stalling(cluster: netns.Cluster, host: int, stall_ms: int,
+             period_ms: int) -> AbstractContextManager[None]:
+    """The host's daemon is stopped once in each period."""
+    return periodically(lambda on: cluster.pause(host) if on else cluster.resume(host), stall_ms,
+                        period_ms)
+
+
+def outages(cluster: netns.Cluster, host: int, outage_ms: int,
+            period_ms: int) -> AbstractContextManager[None]:
+    """The host hears nothing once in each period. Changing its filter adds some milliseconds."""
+    return periodically(lambda on: cluster.deaf(host, on), outage_ms, period_ms)
 
 
 @contextmanager

@@ -3,14 +3,15 @@
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
                       examples, failover, instructions, large, leader, locks, majority, overload,
-                      pacing, pinned, rdma_daemons, replicas, service, sharing, sharing_hot, xdp)
+                      pacing, pinned, rdma_daemons, replicas, service, sharing, sharing_hot,
+                      sharing_rates, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These four come first, so that an interrupted run has the README's tables.
     corosync.DEFAULT, failover.FAILOVER, arrivals.SECTION, sharing.ANSWERS,
     bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
-    corosync.NETWORK, sharing.RATES, sharing_hot.SECTION,
+    corosync.NETWORK, sharing_rates.SECTION, sharing_hot.SECTION,
     aeron.ANSWERS, aeron.RATES, arrivals.HOPS,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING, pinned.SECTION,

@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A ring of three daemons that one group floods: what another group's answers and durable writes
-take meanwhile, and what rate the flood keeps on paths that a window could take for congested."""
+take meanwhile."""
 
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
 import flood_load
-import impairments
 import netns
 import systems
 from cpg_load import THREE
@@ -17,7 +16,7 @@ from results import Figures
 from section import BASELINE, CORONET, DAEMONS, Columns, Run, Section
 from sections.replicas import SMALL
 from shaping import DEEP_HOSTS, SHALLOW_PORTS, Shape, shaped
-from testbed import Link, Setup, Testbed
+from testbed import Setup, Testbed
 
 FIXED = "fixed"
 FIXED_WINDOW = {"max_messages": 12, "window_size": 36}
@@ -48,21 +47,25 @@ def congested(run: Run, cluster: netns.Cluster, shape: Shape,
         figures[DROPPED] = (queues.counts() - before).dropped_percent
 
 
-def take_turns(run: Run, bed: Testbed, cases: Mapping[str, Callable[[], Figures]],
-               realtime: bool) -> None:
+def setups(run: Run, transport: str, realtime: bool = True) -> dict[str, Setup]:
+    """Those of SYSTEMS that are there."""
+    found = {system: Setup(kind, transport, realtime=realtime)
+             for system, kind in run.daemons().items()}
+    if BASELINE in found:
+        found[FIXED] = replace(found[BASELINE], totem=FIXED_WINDOW)
+    return found
+
+
+def take_turns(run: Run, bed: Testbed, cases: Mapping[str, Callable[[], Figures]]) -> None:
     """Each case gets fresh daemons, so that none inherits a window or a backlog."""
     def on_new_ring(setup: Setup, measure: Callable[[], Figures]) -> Figures:
         with bed.ring(setup, THREE):
             before = memberships(bed.cluster)
             return {**measure(), CHANGES: memberships(bed.cluster) - before}
 
-    setups = {system: Setup(kind, "knet", realtime=realtime)
-              for system, kind in run.daemons().items()}
-    if BASELINE in setups:
-        setups[FIXED] = replace(setups[BASELINE], totem=FIXED_WINDOW)
     for turn in run.headline_turns([HEADLINE], DAEMONS, TURNS):
         for case, measure in cases.items():
-            for system, setup in setups.items():
+            for system, setup in setups(run, "knet").items():
                 turn.record(case, system, partial(on_new_ring, setup, measure))
 
 
@@ -82,33 +85,7 @@ def answers(run: Run) -> None:
     with Testbed(3) as bed:
         take_turns(run, bed, {f"{link}, {who}": partial(measure, shape, senders)
                               for link, shape in LINKS.items() for who, senders in SENDERS.items()
-                              if senders or shape is DEEP_HOSTS}, realtime=True)
-
-
-def rates(run: Run) -> None:
-    """At normal priority, or the daemons would keep the impairments' programs from the CPUs."""
-    def measure(path: Callable[[], AbstractContextManager[object]]) -> Figures:
-        with path(), flood_load.flooding(bed.cluster, run.program(flood_load.PROGRAM),
-                                         (1,)) as figures:
-            time.sleep(run.seconds(SAMPLE_S))
-        return figures
-
-    @contextmanager
-    def beside_tcp(shape: Shape) -> Iterator[None]:
-        with shaped(bed.cluster, shape), impairments.tcp_flow(bed.cluster, 1, 2):
-            yield
-
-    with Testbed(3) as bed:
-        delayed = partial(impairments.delayed, bed.cluster, run.program("perf/delay-line"))
-        paths: dict[str, Callable[[], AbstractContextManager[object]]] = {
-            "a clear path": nullcontext,
-            "1 % loss": partial(bed.linked, Link(loss=1)),
-            **{f"round trips of {ms} ms": partial(delayed, ms) for ms in (2, 20)},
-            "a receiver stalls for 20 ms in 200":
-                partial(impairments.stalling, bed.cluster, 3, 20, 200),
-            **{f"beside TCP, {link}": partial(beside_tcp, shape) for link, shape in LINKS.items()}}
-        take_turns(run, bed, {case: partial(measure, path) for case, path in paths.items()},
-                   realtime=False)
+                              if senders or shape is DEEP_HOSTS})
 
 
 def writes(run: Run) -> None:
@@ -133,7 +110,5 @@ def writes(run: Run) -> None:
 
 ANSWERS = Section("sharing", "a peer's answer beside a flood, on slow links", answers, 480, SYSTEMS,
                   columns=Columns.FIGURES, controls=(FIXED, TIMES["max"]))
-RATES = Section("sharing-rates", "a flood with loss, delay, stalls or a TCP flow", rates, 360,
-                SYSTEMS, columns=Columns.FIGURES, controls=(FIXED,))
 WRITES = Section("sharing-writes", "a lone durable write beside a flood", writes, 150,
                  {name: DAEMONS[name] for name in (BASELINE, CORONET)}, columns=Columns.FIGURES)

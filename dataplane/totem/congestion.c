@@ -193,7 +193,12 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 	}
 	update_base(c, s);
 	if (is_long_path(c)) {
-		c->delay_window = t->ring->limits.window_size;
+		/* The retransmit timers follow a queue that doubles. One that jumps in the middle
+		 * of a flood has each lost frame sent many times, and on a slow link that ends the
+		 * ring. */
+		const uint32_t window = t->ring->cbl != 0 ? 2 * c->delay_window : UINT32_MAX;
+
+		c->delay_window = CN_MIN(window, t->ring->limits.window_size);
 		forget_loss(t);
 	} else {
 		update_windows(t, s);

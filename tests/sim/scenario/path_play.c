@@ -66,9 +66,9 @@ cn_ns cn_path_allowance(const struct cn_path_setup *path)
 		are_hosts_slowest(path) ? path->links.sender_mbit : path->links.port_mbit;
 	const cn_ns foreign = (cn_ns)path->foreign_bytes * 8000 / mbit;
 
-	/* The other flow's queue is part of each round trip, but counts for only a third of them.
+	/* The other flow's queue is part of each round trip, but counts for only half of them.
 	 */
-	return CN_MAX(CN_SEC(2), 50 * (path->rtt + foreign / 3));
+	return CN_MAX(CN_SEC(2), 50 * (path->rtt + foreign / 2));
 }
 
 static void lose_towards(struct play *p, uint32_t to, uint32_t ppm, cn_ns time)

@@ -65,7 +65,7 @@ def delayed(cluster: netns.Cluster, program: str, round_trip_ms: int) -> Iterato
 
 
 @contextmanager
-def periodically(fault: Callable[[bool], None], length_ms: int, period_ms: int) -> Iterator[None]:
+def periodically(fault: Callable[[bool], object], length_ms: int, period_ms: int) -> Iterator[None]:
     """Turns a fault on for a time in each period."""
     def repeat() -> None:
         while not over.wait((period_ms - length_ms) / 1e3):

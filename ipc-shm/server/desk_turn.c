@@ -335,6 +335,9 @@ void cn_desk_sent_batch(void *desk, struct cn_batch_space *space)
 	}
 	memcpy(&head, d->out->head, head_len);
 	cn_desk_sent(d);
+	if (!may_send(c, oldest_barrier(d))) { /* a barrier may have come since the offer */
+		return;
+	}
 	before = cn_intake_backlog(c);
 	cn_intake_send_batch(c, like, head, head_len, space);
 	d->to_send -= before - cn_intake_backlog(c);

@@ -12,6 +12,9 @@
 #define VISITS_MIN 3u
 /** The 2 ms of a long path, for one hop. */
 #define HOP_LONG CN_MS(1)
+/** What members that sleep add to a hop, and the samples that confirm a larger rise of the base. */
+#define HOP_NOISE    CN_US(250)
+#define JUMP_SAMPLES 8u
 /** A drain idles the path for a few base round trips, and so comes once in this many of them. */
 #define DRAIN_PERIOD 256u
 /** Round trips of a drain. The first rotation still meets the frames of the one before. */
@@ -40,8 +43,7 @@ struct policy {
 	enum cn_window_limit limit;
 };
 
-/** Floods alone get a queue that outlasts a receiver's wait for its CPU. So do any on a path with
- * much background loss, where the queue has to outlast retransmit timeouts. */
+/** Floods alone get a queue that outlasts a receiver's wait for its CPU. */
 static const struct policy alone = {CN_MS(10), 4, VISIT_MIN, VISIT_MIN, 8, CN_WINDOW_DELAY};
 static const struct policy shared = {CN_US(750), 4, VISIT_MIN, VISIT_MIN, 4, CN_WINDOW_DELAY};
 static const struct policy shared_hot = {CN_US(10), 0, 8, 4, 4, CN_WINDOW_SHARING};
@@ -58,7 +60,7 @@ static bool is_long_path(const struct cn_congestion *c)
 
 static const struct policy *policy_of(const struct cn_totem *t)
 {
-	if (t->traffic == CN_TRAFFIC_BULK || t->congestion.loss.background > CN_LOSS_ALL / 32) {
+	if (t->traffic == CN_TRAFFIC_BULK) {
 		return &alone;
 	}
 	return t->traffic == CN_TRAFFIC_MIXED && cn_instance_is_hot(t) ? &shared_hot : &shared;
@@ -85,6 +87,8 @@ static void apply(struct cn_totem *t)
 	c->burst = window < ceiling ? (window + 1) / 2 : ceiling;
 	c->is_shared = t->traffic == CN_TRAFFIC_MIXED && !is_long_path(c);
 	c->gives_way = policy_of(t) == &shared_hot && ROUND_HOPS * c->base_hop < t->conf.hot_ns;
+	c->parks_late =
+		c->is_shared && c->is_loaded && !c->gives_way && window <= VISITS_MIN * VISIT_MIN;
 	announce_base(t);
 	t->stats.congestion_window = window;
 	t->stats.congestion_long_path = is_long_path(c);
@@ -132,19 +136,27 @@ void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic)
 	apply(t);
 }
 
+/** A busy host delays many answers, and a LAN that passed for a long path would overflow. */
+static bool is_jump_unconfirmed(const struct cn_congestion *c)
+{
+	return c->n_late != 0 && c->late_hop > 2 * c->base_hop + HOP_NOISE;
+}
+
 /**
  * Any sample can lower the base. To raise it takes two in a row on an empty path, so that one late
- * answer does not.
+ * answer does not. A jump takes more, and a drain goes on until it is confirmed or refuted.
  */
 static void update_base(struct cn_congestion *c, const struct sample *s)
 {
 	const cn_ns hop = s->rtt / s->hops + 1;
 
-	if (s->is_empty && c->last_empty_hop != 0) {
-		c->base_hop = c->last_empty_hop;
-	}
-	c->last_empty_hop = s->is_empty ? hop : 0;
 	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, hop) : hop;
+	c->late_hop = c->n_late != 0 ? cn_ns_min(c->late_hop, hop) : hop;
+	c->n_late = s->is_empty ? c->n_late + 1 : 0;
+	if (c->n_late >= (is_jump_unconfirmed(c) ? JUMP_SAMPLES : 2)) {
+		c->base_hop = c->late_hop;
+		c->n_late = 0;
+	}
 }
 
 /**
@@ -216,8 +228,7 @@ static uint32_t drain_period(const struct cn_congestion *c, uint32_t hops)
 {
 	const bool is_open =
 		CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling && !is_long_path(c);
-	/* Members that sleep take longer for a drain than a LAN's base suggests. */
-	const cn_ns interval = DRAIN_PERIOD * CN_MAX(c->base_hop, HOP_LONG / 4) * hops;
+	const cn_ns interval = DRAIN_PERIOD * CN_MAX(c->base_hop, HOP_NOISE) * hops;
 	uint32_t period = is_open ? DRAIN_PERIOD : 2 * DRAIN_ROTATIONS;
 
 	while (period < DRAIN_PERIOD && period * c->loaded_rtt < interval) {
@@ -231,7 +242,7 @@ static void schedule_drain(struct cn_congestion *c, bool is_empty, bool has_back
 {
 	if (is_empty) {
 		c->loaded_rounds = 0;
-		c->drain_rounds -= c->drain_rounds != 0;
+		c->drain_rounds -= c->drain_rounds > (is_jump_unconfirmed(c) ? 1 : 0);
 	} else if (c->is_loaded && has_backlog &&
 		   ++c->loaded_rounds >= drain_period(c, ROUND_HOPS)) {
 		c->drain_rounds = DRAIN_ROUNDS;
@@ -312,9 +323,12 @@ static bool is_drain_visit(const struct cn_totem *t, const struct cn_token *tok)
 	const struct cn_congestion *c = &t->congestion;
 	const uint32_t n_members = t->ring->n_members;
 	const uint32_t rotation = tok->token_seq / n_members;
+	const uint32_t phase = rotation % (2 * DRAIN_ROTATIONS);
 
-	return c->rotation_drains ? rotation % DRAIN_ROTATIONS != 0
-				  : c->is_loaded && rotation % drain_period(c, n_members) == 0;
+	if (c->rotation_drains) {
+		return (phase != 0 && phase < DRAIN_ROTATIONS) || is_jump_unconfirmed(c);
+	}
+	return c->is_loaded && rotation % drain_period(c, n_members) == 0;
 }
 
 uint32_t cn_congestion_visit(

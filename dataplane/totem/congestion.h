@@ -34,15 +34,17 @@ struct cn_congestion {
 	uint32_t window; /**< frames that may be in flight */
 	uint32_t burst;  /**< frames that it sends at once */
 	bool is_shared;  /**< the queues are kept short for other clients' short messages */
+	bool parks_late; /**< a slow link is shared, where a rotation costs a flood little */
 	bool gives_way;  /**< a flood also pauses for each of those, since a hop costs little */
 
 	uint32_t delay_window; /**< frames that the formula allows */
 	struct cn_congestion_loss loss;
-	cn_ns base_hop;       /**< the base, divided by its hops; 0: not measured yet */
-	cn_ns last_empty_hop; /**< the same of the last round trip; 0: it met a queue of ours */
-	cn_ns loaded_rtt;     /**< of the round trips that carried a flood, smoothed */
-	bool is_loaded;       /**< the last round trip carried a flood */
-	bool has_queued;      /**< the last flood built a queue; only for the status */
+	cn_ns base_hop;   /**< the base, divided by its hops; 0: not measured yet */
+	cn_ns late_hop;   /**< the least of the last `n_late` samples, in the same unit */
+	uint32_t n_late;  /**< samples in a row on an empty path since the base was set */
+	cn_ns loaded_rtt; /**< of the round trips that carried a flood, smoothed */
+	bool is_loaded;   /**< the last round trip carried a flood */
+	bool has_queued;  /**< the last flood built a queue; only for the status */
 
 	/* The rotating token. */
 	uint32_t sent;          /**< frames of our last visit */

@@ -4,8 +4,10 @@
 
 #include "rings/base/bits.h"
 
+/** The share of all frames. */
+#define ALL 65536u
 /** Loss below this share and this count is not worth a reduction. */
-#define SHARE_IGNORED  (CN_LOSS_ALL / 256)
+#define SHARE_IGNORED  (ALL / 256)
 #define FRAMES_IGNORED 3u
 /** A period has so many round trips and frames, so that probing loses less than 1 % of them. */
 #define PERIOD_TRIPS  32u
@@ -22,6 +24,8 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 static void end_clean_period(struct cn_congestion_loss *l, uint32_t share)
 {
 	l->age += l->retransmits;
+	/* Only loss at the pipe proves much background loss; here it may be our own overflow. */
+	share = CN_MIN((l->background + share) / 2, CN_MAX(l->background, 2 * SHARE_IGNORED));
 	l->background = l->age < BACKGROUND_FRAMES ? share : 0;
 	l->age = l->background != 0 ? l->age : 0;
 	if (2 * l->peak >= l->window) { /* a window that was not used has not been tested */
@@ -33,8 +37,7 @@ static void end_clean_period(struct cn_congestion_loss *l, uint32_t share)
 static void end_period(struct cn_congestion_loss *l, uint32_t stable)
 {
 	const uint32_t frames = CN_MAX(stable - l->from, 1u);
-	const uint32_t share =
-		(uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * CN_LOSS_ALL / frames);
+	const uint32_t share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * ALL / frames);
 
 	if (l->state == CN_LOSS_IRREDUCIBLE) {
 		l->window = l->ceiling;
@@ -65,7 +68,7 @@ bool cn_congestion_loss_update(
 	} else if (l->peak == 0 || stable - l->from >= length) {
 		end_period(l, stable);
 	} else if (l->retransmits >
-		   FRAMES_IGNORED + length * (2 * l->background + SHARE_IGNORED) / CN_LOSS_ALL) {
+		   FRAMES_IGNORED + length * (2 * l->background + SHARE_IGNORED) / ALL) {
 		/* The pipe is an estimate, so a window just above it counts as the same. */
 		l->state = l->window > least + least / 4 ? CN_LOSS_REDUCED : CN_LOSS_IRREDUCIBLE;
 		l->until = seq;

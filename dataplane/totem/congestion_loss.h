@@ -16,8 +16,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/** The share of all frames. */
-#define CN_LOSS_ALL 65536u
 /** The smallest window that loss causes [frames]. */
 #define CN_LOSS_WINDOW_MIN 4u
 
@@ -27,7 +25,7 @@ enum cn_congestion_loss_state {
 	CN_LOSS_IRREDUCIBLE /**< the same, but it was at the pipe already */
 };
 
-/** Shares are parts of CN_LOSS_ALL, and all else is in frames. */
+/** Shares are in units of 2^-16, and all else is in frames. */
 struct cn_congestion_loss {
 	uint32_t window;
 	uint32_t ceiling; /**< its upper bound */

@@ -15,6 +15,9 @@
 
 /** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u
+/** The same for a flood on a slow, shared link. A short message would otherwise wait behind the
+ * flood's queue several times, to get the token out of its parking. */
+#define CALM_VISITS_FLOOD 8u
 
 /** Can the token be parked on this ring? Another member may finish its synchronisation first. */
 static bool is_possible(const struct cn_totem *t)
@@ -128,7 +131,9 @@ bool cn_park_try(struct cn_totem *t, struct cn_token *tok, uint32_t sent, bool r
 	       !repairs && tok->n_rtr == 0 && r->aru_count == 0 && r->aru == tok->seq;
 	t->park_history.calm_visits = calm ? t->park_history.calm_visits + 1 : 0;
 	/* Beside one frame of another member only if we sent all we had: two are taking turns. */
-	if (t->park_history.calm_visits < CALM_VISITS || t->congestion.rotation_drains ||
+	if (t->park_history.calm_visits <
+			(t->congestion.parks_late ? CALM_VISITS_FLOOD : CALM_VISITS) ||
+		t->congestion.rotation_drains ||
 		(others != 0 && (sent == 0 || cn_send_backlog(t) != 0))) {
 		return false;
 	}

@@ -489,6 +489,24 @@ static void congestion__answers_within_a_step__the_window_opens(void **state)
 	assert_ring_works();
 }
 
+static void congestion__late_answers__only_many_in_a_row_make_a_long_path(void **state)
+{
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	for (unsigned i = 1; i <= 15; i++) {
+		cn_congestion_round(t, i % 8 == 1 ? 17 : 1, i % 8 == 1 ? CN_US(100) : CN_MS(20));
+		assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+	}
+	cn_congestion_round(t, 1, CN_MS(20));
+	cn_congestion_round(t, 1, CN_MS(20));
+	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
+	cn_congestion_round(t, 1, CN_US(100));
+	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -512,6 +530,7 @@ int main(void)
 		TEST(offer__holder_has_no_frame_for_it__sent_with_the_token),
 		TEST(frame__open_offer_outside_a_recovery__dropped),
 		TEST(congestion__answers_within_a_step__the_window_opens),
+		TEST(congestion__late_answers__only_many_in_a_row_make_a_long_path),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

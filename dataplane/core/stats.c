@@ -10,12 +10,12 @@
 #include <stddef.h>
 
 /* Those of CN_TOTEM_STATS that do not count, but are what they are now: name */
-#define TOTEM_GAUGES(X)                                                         \
-	X(late_behind)                                                          \
-	X(missed_from)                                                          \
-	X(aru_node)                                                             \
-	X(rotation_ns) X(token_holder) X(congestion_window) X(congestion_limit) \
-		X(congestion_long_path)
+#define TOTEM_GAUGES(X) \
+	X(late_behind)  \
+	X(missed_from)  \
+	X(aru_node)     \
+	X(rotation_ns)  \
+	X(token_holder) X(congestion_window) X(congestion_limit) X(congestion_long_path)
 
 /* Values of the running ring, 0 while there is none: name, help */
 #define RING_VALUES(X)                                                     \

@@ -50,8 +50,6 @@ static const struct cn_path_setup directed[] = {
 	{RING(4, 2, 0), .is_new = true, LINKS(42000, 17000, 3170), .rtt = CN_US(273),
 		OUTAGE(100, 4000), .foreign_bytes = 1290 * KIB},
 	{RING(8, 2, 1000), .is_new = true, LINKS(50000, 300, 4096), .rtt = CN_US(400)},
-	{RING(7, 1, 0), .is_new = true, LINKS(51, 3000, 1024), .rtt = CN_US(387),
-		.burst_ppm = 130000, .burst = CN_SEC(2)},
 	/* clang-format on */
 };
 

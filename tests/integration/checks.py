@@ -3,6 +3,16 @@
 
 The simulator asserts counts and sequences. A script on real daemons asserts safety, which no stall
 can break, and what becomes true in the end.
+
+One run of a part is a play. A part is played again for three reasons, and the summary names each:
+
+- The play is void: the part has measured a cause outside Coronet, and raises Void. After
+  VOID_PLAYS_MAX void plays in a row the part counts as not run, never as passed.
+- The play has failed beside a measured stall of the host. It is repeated once, with the same
+  injected stalls. A stall that `--stalls` has injected excuses nothing.
+- The play has failed as an entry with the key `sometimes` says. shares.py judges how often it does.
+
+A play that has met something Unsafe fails its part at once, whatever else has happened.
 """
 
 import os
@@ -14,10 +24,12 @@ import traceback
 import failed_files
 import host_stalls
 import isolate
+import shares
 
 EXIT_NOT_RUN = 77
 # A stall of the host that is shorter than this explains no failure [s].
 STALL_S = 0.2
+VOID_PLAYS_MAX = 4
 
 _attempt = None
 
@@ -40,6 +52,11 @@ class Unsafe(Failed):
 
 class NotRun(Exception):
     """Raised by a part that this machine cannot run; the text says what is missing."""
+
+
+class Void(Exception):
+    """The play says nothing about Coronet, for a cause outside it that the part has measured. The
+    text gives that measurement. Raise it only if the cause explains all that has gone wrong."""
 
 
 def need_programs(*names):
@@ -81,8 +98,9 @@ def subject_is_a_pause(why):
 
 
 def met_stalls(measured, injected):
-    """For a part whose daemons have run in another process: the lengths of the stalls there."""
-    _attempt.measured_elsewhere += measured
+    """For a part whose daemons have run in another process: the lengths of the stalls there.
+    Those that this process has measured meanwhile then do not count."""
+    _attempt.measured_elsewhere = (_attempt.measured_elsewhere or []) + measured
     _attempt.injected_elsewhere += injected
 
 
@@ -95,12 +113,12 @@ def stall_times():
 
 
 class _Attempt:
-    """One run of a part. `error` is None, or the exception that ended it."""
+    """One play. `error` is None, or the exception that ended it."""
 
     def __init__(self, name, seed, meter):
         self.name, self.error, self.spared, self.meter = name, None, None, meter
         self.started, self._n_unsafe = time.monotonic(), Unsafe.count
-        self.measured_elsewhere, self.injected_elsewhere = [], []
+        self.measured_elsewhere, self.injected_elsewhere = None, []
         self.injector = host_stalls.Injector(f"{seed} {name}") if seed else None
 
     def run(self, part, errors):
@@ -111,14 +129,17 @@ class _Attempt:
             return part() or ""
         except Exception as e:
             self.error = e
-            return e if isinstance(e, (Failed, NotRun, *errors)) else traceback.format_exc()
+            return e if isinstance(e, (Failed, NotRun, Void, *errors)) else traceback.format_exc()
         finally:
             _attempt = None
             if self.injector:
                 self.injector.stop()
 
     def has_failed(self):
-        return self.error is not None and not isinstance(self.error, NotRun)
+        return self.error is not None and (self.is_unsafe() or not isinstance(self.error, NotRun))
+
+    def is_void(self):
+        return isinstance(self.error, Void) and not self.is_unsafe()
 
     def is_unsafe(self):
         return Unsafe.count != self._n_unsafe
@@ -131,14 +152,19 @@ class _Attempt:
     def injected(self):
         return self.injected_elsewhere + (self.injector.since(0) if self.injector else [])
 
-    def excuse(self):
-        """The stalls beside which the part has failed, in words; None if it may not be repeated."""
+    def stall(self):
+        """The longest measured stall beside a failure that may be repeated [s], or 0."""
+        if not self.has_failed() or self.is_unsafe():
+            return 0
+        measured = self.measured_elsewhere
+        return max(self.meter.since(self.started, STALL_S) if measured is None else measured,
+                   default=0)
+
+    def share(self):
+        """The share of plays that may fail as this one has, or None."""
         if not self.has_failed() or self.is_unsafe():
             return None
-        if measured := self.measured_elsewhere + self.meter.since(self.started, STALL_S):
-            return f"a stall of the host of {max(measured):.2f} s"
-        injected = [] if self.spared else self.injected()
-        return f"{len(injected)} injected stalls" if injected else None
+        return shares.listed(self.name, self.cause())
 
 
 class _Parts:
@@ -147,42 +173,80 @@ class _Parts:
     def __init__(self, errors, after, meter):
         self.errors, self.after, self.meter = errors, after, meter
         self.seed = os.environ.get(host_stalls.VARIABLE) if os.getpid() == 1 else None
-        self.ran, self.missing, self.repeated, self.spared, self.failed = [], [], [], [], {}
-        self.n_injected = 0
+        self.ran, self.missing, self.repeated, self.spared, self.failed = [], [], [], {}, {}
+        self.void, self.n_injected = [], 0
 
-    def _try(self, name, part, is_repeat):
-        """Returns whether the part is to be repeated."""
-        attempt = _Attempt(name, self.seed and self.seed + "'" * is_repeat, self.meter)
-        text = attempt.run(part, self.errors)
-        title = f"{name} ({time.monotonic() - attempt.started:.1f} s)"
-        self.n_injected += len(attempt.injected())
-        excuse = None if is_repeat else attempt.excuse()
-        if excuse:
-            print(f"REPEAT  {title}, which failed beside {excuse}: {text}", flush=True)
-            self.repeated.append(name)
-        elif isinstance(attempt.error, NotRun):
-            print(f"NOT RUN {name}: {text}", flush=True)
-            self.missing.append(f"{name}: {text}")
-        else:
-            print(f"{'FAILED' if attempt.error else 'ok':8}{title}: {text}", flush=True)
-            self.ran.append(name)
-            self.spared += [f"{name}: {attempt.spared}"] if attempt.spared else []
-            if attempt.error:
-                self.failed[name] = attempt.cause()
+    def _play(self, name, part):
+        """Returns the first play that is neither void nor excused by a stall; None if the part
+        cannot be run. Each play has the same seed, so that a repeat evades no injected stall."""
+        n_void, is_repeat = 0, False
+        while True:
+            attempt = _Attempt(name, self.seed, self.meter)
+            text = attempt.run(part, self.errors)
+            title = f"{name} ({time.monotonic() - attempt.started:.1f} s)"
+            self.n_injected += len(attempt.injected())
+            if attempt.is_void():
+                print(f"VOID    {title}: {text}", flush=True)
+                self.void.append(f"{name}: {attempt.cause()}")
+                self._clear(attempt, f"{name}, void")
+                if (n_void := n_void + 1) == VOID_PLAYS_MAX:
+                    return self._cannot_run(name, f"{n_void} plays are void: {attempt.cause()}")
+            elif not is_repeat and (stall := attempt.stall()):
+                print(f"REPEAT  {title}, which failed beside a stall of the host of {stall:.2f} s: "
+                      f"{text}", flush=True)
+                self.repeated.append(name)
+                self._clear(attempt, f"{name} before its repeat")
+                is_repeat = True
+            elif attempt.error and not attempt.has_failed():
+                self._clear(attempt, name)
+                return self._cannot_run(name, text)
+            else:
+                print(f"{'FAILED' if attempt.error else 'ok':8}{title}: {text}", flush=True)
+                self._clear(attempt, name)
+                return attempt
+
+    def _clear(self, attempt, folder):
         if attempt.has_failed() and isolate.MARK in os.environ:
-            failed_files.keep(isolate.directory(), name + (" before its repeat" if excuse else ""))
+            failed_files.keep(isolate.directory(), folder)
         if self.after:
             self.after(attempt.has_failed())
-        return bool(excuse)
+
+    def _cannot_run(self, name, why):
+        print(f"NOT RUN {name}: {why}", flush=True)
+        self.missing.append(f"{name}: {why}")
+
+    def _judge_share(self, first, part):
+        """Plays a part until its share of failures is judged. Returns the text of its failure, or
+        None if it cannot be run any more."""
+        share, failed, played = first.share(), 1, 1
+        while (is_within := shares.is_within(share, failed, played)) is None:
+            attempt = self._play(first.name, part)
+            if attempt is None:
+                return None
+            if attempt.error and attempt.share() is None:
+                return attempt.cause()
+            failed, played = failed + bool(attempt.error), played + 1
+        return "too often, " * (not is_within) + f"in {failed} of {played} plays: {first.cause()}"
 
     def run(self, name, part):
-        if self._try(name, part, False):
-            self._try(name, part, True)
+        attempt = self._play(name, part)
+        if attempt is None:
+            return
+        if attempt.error:
+            cause = self._judge_share(attempt, part) if attempt.share() else attempt.cause()
+            if cause is None:
+                return
+            self.failed[name] = cause
+        self.ran.append(name)
+        if attempt.spared:
+            self.spared[name] = attempt.spared
 
     def summary(self):
         """Prints it, and returns the exit status. tests/run reads these lines."""
-        for line in self.spared:
-            print(f"about pauses, so not stalled: {line}")
+        for name, why in self.spared.items():
+            print(f"about pauses, so not stalled: {name}: {why}")
+        for line in self.void:
+            print(f"void play: {line}")
         for name in self.repeated:
             print(f"repeated: {name}")
         # A report quotes only the end of the output, from which later parts would push a failure.
@@ -203,10 +267,8 @@ def run_parts(named, only=None, errors=(), after=None):
     one failed or none was selected, else with 77 if one could not run; the last line then has the
     reasons. A part that could not run is not counted among those that ran.
 
-    A part that has failed beside a stall runs once more, unless it has met something Unsafe.
-
     errors: exceptions besides Failed whose text says enough without a traceback.
-    after: called after each run of a part, with whether it failed."""
+    after: called after each play, with whether it failed."""
     with host_stalls.Meter() as meter:
         parts = _Parts(errors, after, meter)
         for name, part in named:

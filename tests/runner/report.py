@@ -37,6 +37,10 @@ class Result:
         """The parts that checks.run_parts() has run once more, after a failure beside a stall."""
         return re.findall(r"(?m)^repeated: (.*)$", self.text)
 
+    def void_plays(self):
+        """`PART: cause` of each play that was void for a measured cause outside Coronet."""
+        return re.findall(r"(?m)^void play: (.*)$", self.text)
+
     def describe(self, last=0):
         """A title line and the last lines of the text; all of them for 0."""
         title = (f"  {self.state.upper()} {self.suite}/{self.build}: {self.name} "
@@ -108,6 +112,8 @@ class Report:
             f"{suite}/{name} {s:.0f} s" for (suite, _, name), s in self.cpu.most_common(20)))
         if repeats := [f"{r.suite}/{r.name}: {part}" for r in self.results for part in r.repeats()]:
             self.write("\n    ".join([f"parts repeated after a stall: {len(repeats)}", *repeats]))
+        if void := [f"{r.suite}/{r.name}: {play}" for r in self.results for play in r.void_plays()]:
+            self.write("\n    ".join([f"void plays: {len(void)}", *void]))
         for suite, names in self.left_out().items():
             self.write(f"LEFT OUT {suite}: {', '.join(names)}")
         for r in self.results:

@@ -16,12 +16,12 @@ from pathlib import Path
 import harness
 import netns
 import vsrun
-from checks import NotRun, expect, expect_equal
+from checks import NotRun, Void, expect, expect_equal
 from clusterconf import Knet
 from hugepages import reserved
 
 PATIENCE_S = 120
-MEASUREMENTS_MAX, COMPACTION_S = 4, 30
+COMPACTION_S = 30
 # A compaction costs the nodes a few dozen faults, and a queue that is not prefaulted hundreds.
 EXCUSED_MAX = 100
 KEY = Knet(crypto="openssl")
@@ -77,19 +77,15 @@ def wait_for_compaction():
         time.sleep(2)
 
 
-def without_compaction(measure):
-    """The counts of measure(), and how many pages the kernel has moved meanwhile. Each such page
-    can cost a fault that says nothing about the node, so new nodes are measured after the
-    compaction. A fault that a node always takes then shows again."""
-    for _ in range(MEASUREMENTS_MAX):
-        before = pages_moved()
-        found = measure()
-        moved = pages_moved() - before
-        if not 0 < sum(found.values()) <= min(moved, EXCUSED_MAX):
-            return found, moved
-        print(f"void: the faults {not_zero(found)}, while the kernel moved {moved} pages")
+def expect_no_faults(found, moved):
+    """moved: pages that the kernel has moved meanwhile. Each can cost a fault that says nothing
+    about the node, so the play is void, and the next begins after the compaction. A fault that a
+    node always takes then shows again."""
+    expect_equal("loads", len(found), 10)
+    if 0 < sum(found.values()) <= min(moved, EXCUSED_MAX):
         wait_for_compaction()
-    raise NotRun(f"the kernel keeps compacting memory, which may explain the faults of {found}")
+        raise Void(f"the kernel has moved {moved} pages, beside the faults {not_zero(found)}")
+    expect_equal(f"page faults, while the kernel moved {moved} pages", not_zero(found), {})
 
 
 def plain_program(args):
@@ -106,15 +102,12 @@ def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="n
         if hugepages == "yes" and not stack.enter_context(reserved(128)):
             raise NotRun("the host does not give hugepages")
         kinds = {nodeid: kind.of_build(args.build) for nodeid in (1, 2)}
-
-        def measure():
-            with netns.Cluster(kinds, transport, totem={"idle": "yield"},
-                               extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n") as cluster:
-                return counts(cluster, program, embedded)
-
-        found, moved = without_compaction(measure)
-    expect_equal("loads", len(found), 10)
-    expect_equal(f"page faults, while the kernel moved {moved} pages", not_zero(found), {})
+        before = pages_moved()
+        with netns.Cluster(kinds, transport, totem={"idle": "yield"},
+                           extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n") as cluster:
+            found = counts(cluster, program, embedded)
+        moved = pages_moved() - before
+    expect_no_faults(found, moved)
     return "none in five loads on both nodes"
 
 

@@ -256,7 +256,8 @@ class Session:
         kept = os.path.join(self.out, "failed", stem)
         shutil.rmtree(kept, ignore_errors=True)
         status, output = self._execute((suite, build.name, name), [*build.prefix(), *command],
-                                       "--full" in command, nice, CORONET_TEST_KEEP=kept)
+                                       "--full" in command, nice, CORONET_TEST_KEEP=kept,
+                                       **known.environment(self.known, build.name, command))
         with open(os.path.join(self.out, stem + ".log"), "w", encoding="utf-8") as f:
             f.write(output)
         state = {0: PASSED, SKIPPED: NOT_RUN}.get(status, FAILED)

@@ -88,6 +88,7 @@ void cn_rekey_fini(struct cn_rekey *r)
 	cn_crypto_key_free(r->request.key);
 	cn_crypto_key_free(r->sealer);
 	cn_crypto_key_free(r->next);
+	cn_crypto_key_free(r->previous);
 	pair_free(&r->offer);
 }
 
@@ -148,7 +149,7 @@ static const char *name_of(const struct cn_crypto_key *key)
 
 static void on_switched(struct cn_rekey *r)
 {
-	cn_crypto_key_free(r->sealer);
+	r->previous = r->sealer;
 	r->sealer = r->next;
 	r->next = NULL;
 	cn_log(CN_LOG_KNET, LOG_NOTICE, "Key change: this node sends %s.", name_of(r->sealer));
@@ -188,7 +189,9 @@ void cn_rekey_served(struct cn_rekey *r, cn_ns now)
 				? "a reload has ended it early"
 				: "complete, packets of the previous kind are refused");
 		cn_crypto_key_free(r->next);
+		cn_crypto_key_free(r->previous);
 		r->next = NULL;
+		r->previous = NULL;
 		r->must_announce = false;
 		break;
 	}

@@ -95,12 +95,13 @@ static const char *judge(const struct cn_notice_socket *s, const struct cn_conf 
 	struct cn_ended *ret)
 {
 	const struct cn_rekey *keys = s->conf.keys;
+	const bool has_next = keys->next != NULL || keys->phase == CN_KEYRING_INSTALLED;
 	const struct cn_conf_node *node;
 	union cn_conf_sockaddr expected;
 
-	/* During a key change a peer may have switched first. */
+	/* During a key change a peer may have switched first, also to clear traffic. */
 	if (!cn_notice_wire_open(keys->sealer, datagram->data, datagram->len, ret) &&
-		(keys->next == NULL ||
+		(!has_next ||
 			!cn_notice_wire_open(keys->next, datagram->data, datagram->len, ret))) {
 		return "it is no notice under this node's key";
 	}
@@ -110,6 +111,20 @@ static const char *judge(const struct cn_notice_socket *s, const struct cn_conf 
 	}
 	expected = address_of(s, conf, node);
 	return cn_conf_addr_equal(&expected, from) ? NULL : "that is not its node's watch address";
+}
+
+/**
+ * A probe may leave its sender before a key change, and be read here after the switch. That is no
+ * fault, and a warning would hide a real one for LOG_INTERVAL.
+ */
+static bool is_probe_under_previous_key(
+	const struct cn_rekey *keys, const struct cn_crypto_buf *datagram)
+{
+	struct cn_ended m;
+
+	return keys->phase == CN_KEYRING_SWITCHED &&
+	       cn_notice_wire_open(keys->previous, datagram->data, datagram->len, &m) &&
+	       m.incarnation == CN_ENDED_PROBE;
 }
 
 /* A probe from an unexpected address is not logged, since the nodes reload one after the other. If
@@ -127,6 +142,7 @@ static void take(struct cn_notice_socket *s, const struct cn_conf *conf,
 			&(struct cn_channel_item){.kind = CN_CMD_ENDED,
 				.ended = {.nodeid = m.nodeid, .incarnation = m.incarnation}});
 	} else if (m.incarnation != CN_ENDED_PROBE &&
+		   !is_probe_under_previous_key(s->conf.keys, datagram) &&
 		   cn_ratelimit_admit(&s->refusals, now, LOG_INTERVAL, 1)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"A datagram from %s to the watch address is ignored: %s. If a node has "

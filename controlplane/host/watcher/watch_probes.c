@@ -27,7 +27,8 @@ static bool is_other_member(const struct cn_status *s, uint32_t id)
 }
 
 /**
- * A member that has switched to a new key before this node would log a probe under the old one.
+ * A member that has switched to a new key before this node would drop a probe under the old one,
+ * and up to release 0.8.0 also log it.
  * A change that waits for a member has no such member, and may last.
  */
 static bool is_about_to_switch(const struct cn_rekey *keys)

@@ -14,7 +14,7 @@ import harness  # noqa: F401
 import netns
 import vsrun
 import watch_probes
-from checks import NotRun, expect
+from checks import NotRun, expect, expect_equal
 from dpdk_ring import has_dpdk
 from failover_run import ALL, LONG, Run
 
@@ -71,6 +71,12 @@ def unchanged(run):
     run.expect_no_change(ALL)
 
 
+def warned_of(run):
+    """{node: the addresses of whose datagrams its log warns}"""
+    return {i: re.findall(r"from (\S+) to the watch address is ignored", run.cluster.log_text(i))
+            for i in ALL}
+
+
 def killed(run, victim):
     run.kill(victim)
     run.reach([i for i in ALL if i != victim])
@@ -113,11 +119,13 @@ def keyed(args):
         run.cluster.nodes[1].daemon.send_signal(signal.SIGHUP)
         for node in ALL:
             run.cluster.wait_log(node, "Key change: this node sends with the new key")
+        unchanged(run)  # by now the probes that have crossed the key change have arrived
+        expect_equal("warnings before the forgery", warned_of(run), {1: [], 2: [], 3: []})
         send(run, IPV6, 1, [without_key, without_key.ljust(80, b"\0")])
-        # A node warns once a minute, and a peer's probe from before the key change may come first.
         for node in (2, 3):
-            run.cluster.wait_log(node, "from fd78::[123] .* no notice under this node's key")
+            run.cluster.wait_log(node, "from fd78::1 .* no notice under this node's key")
         unchanged(run)
+        expect_equal("warnings", warned_of(run), {1: [], 2: ["fd78::1"], 3: ["fd78::1"]})
         killed(run, 1)
         killed(run, 2)
         return run.end()

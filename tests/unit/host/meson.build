@@ -32,6 +32,8 @@ test('host_pulse', executable('test_pulse', 'test_pulse.c',
 # Its watcher is the test's.
 test('host_watch_probes', executable('test_watch_probes', 'test_watch_probes.c',
   dependencies: [dep_unit, dep_watcher]), suite: 'unit')
+test('host_notice_socket', executable('test_notice_socket', 'test_notice_socket.c', rekey_src,
+  dependencies: [dep_unit, dep_watcher]), suite: 'unit')
 test('host_agree', executable('test_agree', 'test_agree.c',
   dependencies: [dep_unit, dep_reload]), suite: 'unit')
 test('host_log', executable('test_log', 'test_log.c',

@@ -36,7 +36,6 @@ class Host:
         self.coronet = os.path.join(args.build, "apps/coronet/coronet")
         self.env = {**os.environ, **kind.env(self)}
         self.preload = kind.load_env()
-        self.env.pop("STATE_DIRECTORY", None)
 
     def write(self, nodes=None, **more):
         text = netns.conf_text(nodes or TWO, **more)

@@ -5,17 +5,21 @@ new mount, network, IPC and PID namespaces (and, for an ordinary user, a new use
 Called first thing in the main of integration tests and of perf/compare. Whatever the program
 creates in there - network devices, mounts, processes - ends with it, even if it is killed with
 SIGKILL: the kernel kills a PID namespace with its first process. Must not be called from a program
-that has started threads.
+that has started threads. The host's own cluster is hidden in there; see host_files.py.
 """
 
 import ctypes
+import fcntl
 import os
 import shutil
 import signal
+import socket
+import struct
 import sys
 import tempfile
 
 import failed_files
+import host_files
 
 MARK = "CORONET_ISOLATED_DIR"
 
@@ -27,6 +31,9 @@ CLONE_NEWNET = 0x40000000
 MS_REC = 0x4000
 MS_PRIVATE = 0x40000
 PR_SET_PDEATHSIG = 1
+SIOCSIFFLAGS = 0x8914
+IFF_UP = 1
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -70,6 +77,27 @@ def enter_or_skip():
         sys.exit(77)
 
 
+def enter_in_place():
+    """Gives this process mount, network and IPC namespaces, with a loopback that is up. It keeps
+    its user and its pid. After Unavailable it may have lost its user: ask can_enter_in_place()."""
+    _unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWNET, os.geteuid(), os.getegid())
+    _hide_host(tempfile.gettempdir())
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
+        fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
+
+
+def can_enter_in_place():
+    """Tries enter_in_place() in a child."""
+    child = os.fork()
+    if child == 0:
+        try:
+            enter_in_place()
+        except (Unavailable, OSError):
+            os._exit(1)
+        os._exit(0)
+    return os.waitpid(child, 0)[1] == 0
+
+
 def _interrupt(signum, frame):
     raise KeyboardInterrupt
 
@@ -80,24 +108,34 @@ def _check(result, what):
         raise Unavailable(f"{what}: {os.strerror(err)}")
 
 
-def _unshare():
-    flags = CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWNET | CLONE_NEWPID
+def _unshare(flags, inner_uid=0, inner_gid=0):
+    """An ordinary user also gets a user namespace, and has the inner ids there."""
     uid, gid = os.geteuid(), os.getegid()
     if uid == 0:
         _check(libc.unshare(flags), "namespaces")
         return
     _check(libc.unshare(flags | CLONE_NEWUSER), "user namespace")
     try:
-        for name, text in (("setgroups", "deny"), ("uid_map", f"0 {uid} 1"),
-                           ("gid_map", f"0 {gid} 1")):
+        for name, text in (("setgroups", "deny"), ("uid_map", f"{inner_uid} {uid} 1"),
+                           ("gid_map", f"{inner_gid} {gid} 1")):
             with open(f"/proc/self/{name}", "w", encoding="ascii") as f:
                 f.write(text)
     except OSError as e:
         raise Unavailable(f"user namespace: {e}") from e
 
 
-def _mounts():
+def _hide_host(temporary):
+    """The tree, the build and the folders that the arguments name may lie in /dev/shm. The build
+    is the working directory of a meson test."""
     _check(libc.mount(b"none", b"/", None, MS_REC | MS_PRIVATE, None), "private mounts")
+    try:
+        host_files.hide([ROOT, temporary, os.getcwd(), *filter(os.path.isdir, sys.argv[1:])])
+    except OSError as e:
+        raise Unavailable(f"hiding the host's cluster files: {e}") from e
+
+
+def _mounts(path):
+    _hide_host(path)
     _check(libc.mount(b"proc", b"/proc", b"proc", 0, None), "mount of /proc")
 
 
@@ -133,7 +171,7 @@ def _exit_status(status):
 def _first_child(path, writer):
     try:
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        _unshare()
+        _unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWNET | CLONE_NEWPID)
         inner = os.fork()
         if inner == 0:
             _second_child(path, writer)
@@ -150,7 +188,7 @@ def _first_child(path, writer):
 def _second_child(path, writer):
     try:
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        _mounts()
+        _mounts(path)
         # A ^C of the terminal goes to the whole process group; one copy, passed on, is enough.
         os.setpgid(0, 0)
         env = dict(os.environ)

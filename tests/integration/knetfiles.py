@@ -3,6 +3,7 @@
 
 tests/data/conf/pcs.conf is the output of `pcs cluster setup` 0.11.5 for three nodes;
 proxmox.conf has the form that Proxmox VE generates. Both use the addresses of netns.py.
+debian.conf is the file of Debian 12's package corosync 3.1.7.
 """
 
 import os

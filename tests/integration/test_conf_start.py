@@ -315,9 +315,8 @@ def name_and_pid_file(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
-    for command in ("mount -t tmpfs none /run", "ip link set lo up",
-                    "ip address add fd00::1/128 dev lo", "ip link add eth0 type veth",
-                    "ip address add 10.77.0.1/24 dev eth0"):
+    for command in ("ip link set lo up", "ip address add fd00::1/128 dev lo",
+                    "ip link add eth0 type veth", "ip address add 10.77.0.1/24 dev eth0"):
         subprocess.run(command.split(), check=True)
     vsrun.parts(args, [
         ("one refusal", one_refusal), ("unusable state", unusable_state),

@@ -3,11 +3,9 @@
 """knet as an administrator meets it: the files of Debian, pcs and Proxmox VE run unchanged, links
 are added and removed by reload, and a link that fails shows everywhere."""
 
-import hashlib
 import json
 import os
 import re
-import subprocess
 import sys
 
 import knetfiles
@@ -15,7 +13,6 @@ import netns
 import vsrun
 from checks import expect, expect_equal
 
-DEBIAN = "/etc/corosync/corosync.conf"
 EXAMPLE = os.path.join(netns.HERE, "..", "..", "docs", "examples", "knet.conf")
 # No busy machine keeps a daemon from answering for so long.
 PINGS = {"knet_ping_interval": 50, "knet_ping_timeout": 4000}
@@ -31,18 +28,6 @@ def stat(cluster, nodeid, key):
     out = cluster.run(nodeid, ["corosync-cmapctl", "-m", "stats", "-g", f"stats.knet.{key}"],
                       env=cluster.nodes[nodeid].kind.load_env(), check=False).stdout
     return int(out.split()[-1]) if " = " in out else None
-
-
-def debian_file():
-    """The file that Debian's corosync package ships."""
-    listed = subprocess.run(["dpkg-query", "-W", "-f", "${Conffiles}", "corosync"],
-                            capture_output=True, text=True, check=False).stdout
-    if os.path.exists(DEBIAN):
-        with open(DEBIAN, "rb") as f:
-            data = f.read()
-        if f"{DEBIAN} {hashlib.md5(data).hexdigest()}" in listed:
-            return data.decode()
-    raise vsrun.NotRun(f"{DEBIAN} is not the file of the corosync package")
 
 
 def unchanged(args, text, nodes, encrypted):
@@ -162,7 +147,7 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
     vsrun.parts(args, [
-        ("Debian's file", lambda a: unchanged(a, debian_file(), [1], False)),
+        ("Debian's file", lambda a: unchanged(a, knetfiles.read("debian.conf"), [1], False)),
         ("pcs's file", lambda a: unchanged(a, knetfiles.read("pcs.conf"), [1, 2, 3], True)),
         ("Proxmox VE's file", lambda a: unchanged(a, knetfiles.read("proxmox.conf"), [1, 2], True)),
         ("a link is replaced", replace_link)])

@@ -34,6 +34,7 @@ test('host_watch_probes', executable('test_watch_probes', 'test_watch_probes.c',
   dependencies: [dep_unit, dep_watcher]), suite: 'unit')
 test('host_notice_socket', executable('test_notice_socket', 'test_notice_socket.c', rekey_src,
   dependencies: [dep_unit, dep_watcher]), suite: 'unit')
+test('host_isolation', find_program('python3'), args: files('test_isolation.py'), suite: 'unit')
 test('host_agree', executable('test_agree', 'test_agree.c',
   dependencies: [dep_unit, dep_reload]), suite: 'unit')
 test('host_log', executable('test_log', 'test_log.c',

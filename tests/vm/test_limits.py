@@ -65,12 +65,12 @@ HIDDEN = (f"{in_group('pod', hugetlb_2MB_max=32 << 20)} unshare --cgroup --mount
           f"'umount {GROUPS} && mount -t cgroup2 none {GROUPS} && exec \"$0\" \"$@\"'")
 CASES = (
     Case("no hugepages in the group", in_group("auto", hugetlb_2MB_max=0),
-         f"^ok .*normal pages, because .*{NO_PAGES}", f"use normal pages.*{NO_PAGES}",
+         f"^note .*normal pages, because .*{NO_PAGES}", f"use normal pages.*{NO_PAGES}",
          short=True),
     Case("no hugepages in the group, which needs them", in_group("yes", hugetlb_2MB_max=0),
          f"^FIX .*{NO_PAGES}", f"hugepages is yes.*{NO_PAGES}", starts=False, hugepages="yes"),
     Case("too few hugepages in a hidden group", HIDDEN,
-         "^ok .*the kernel refuses this process 64 MiB", "use normal pages.*the kernel refuses"),
+         "^note .*the kernel refuses this process 64 MiB", "use normal pages.*the kernel refuses"),
     Case("only pages of 1 GiB in the group, and their mount",
          f"echo 1 > {GIB_POOL}; mkdir -p /run/gib; "
          "mount -t hugetlbfs -o pagesize=1G none /run/gib; "
@@ -85,7 +85,7 @@ CASES = (
     Case("a card, with enough locked memory", as_nobody(MEMORY_MIB + 1),
          f"^ok +device {CARD}: vfio-pci", "KiB of hugepages", device=CARD),
     Case("a card, on normal pages", in_group("card", hugetlb_2MB_max=0),
-         "^ok .*normal pages, because", "use normal pages", device=CARD),
+         "^note .*normal pages, because", "use normal pages", device=CARD),
     Case("AF_XDP, with too little locked memory",
          "exec prlimit --memlock=1048576 setpriv --bounding-set=-ipc_lock,-sys_resource",
          "^FIX .*AF_XDP pins .* may lock 1024 KiB", "gets no AF_XDP socket"),

@@ -14,8 +14,8 @@
 #include <stdio.h>
 
 /**
- * Looks at everything and prints one line a finding: `ok` or `FIX`, what is so, and for a FIX what
- * to change.
+ * Looks at everything and prints one line a finding: `ok`, `note` or `FIX`, what is so, and for a
+ * FIX what to change.
  *
  * @param p   what is looked at
  * @param out where to

@@ -91,7 +91,7 @@ static void check_binding(struct cn_doctor *x, const struct card *card)
 		return;
 	}
 	if (generic || strcmp(card->driver, "igb_uio") == 0) {
-		cn_doctor_say(x, true,
+		cn_doctor_note(x, true,
 			"device %s: %s, without receive interrupts and without protection",
 			card->address, card->driver);
 		return;

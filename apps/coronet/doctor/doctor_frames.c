@@ -91,7 +91,7 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 		return 0;
 	}
 	if (m.ports != UINT32_MAX && m.ports < m.paths) {
-		cn_doctor_say(&x, true,
+		cn_doctor_note(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
 			"do too, long messages gain from `dpdk.port.mtu: %u` and "
 			"`totem.netmtu: %u` on all nodes",
@@ -102,7 +102,7 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 			"`totem.netmtu: %u` on all nodes",
 			frames, m.ports, m.paths - m.headers);
 	} else {
-		cn_doctor_say(&x, true,
+		cn_doctor_note(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
 			"do too, long messages gain from `totem.netmtu: %u` on all nodes",
 			frames, m.paths, m.paths - m.headers);

@@ -11,16 +11,32 @@
 #include <string.h>
 #include <unistd.h>
 
+__attribute__((format(printf, 3, 0))) static void print_finding(
+	struct cn_doctor *x, const char *label, const char *fmt, va_list ap)
+{
+	(void)fprintf(x->out, "%-5s", label);
+	(void)vfprintf(x->out, fmt, ap);
+	(void)fputc('\n', x->out);
+}
+
 void cn_doctor_say(struct cn_doctor *x, bool ok, const char *fmt, ...)
 {
 	va_list ap;
 
 	x->n_fix += !ok;
-	(void)fputs(ok ? "ok   " : "FIX  ", x->out);
 	va_start(ap, fmt);
-	(void)vfprintf(x->out, fmt, ap);
+	print_finding(x, ok ? "ok" : "FIX", fmt, ap);
 	va_end(ap);
-	(void)fputc('\n', x->out);
+}
+
+void cn_doctor_note(struct cn_doctor *x, bool is_tolerable, const char *fmt, ...)
+{
+	va_list ap;
+
+	x->n_fix += !is_tolerable;
+	va_start(ap, fmt);
+	print_finding(x, is_tolerable ? "note" : "FIX", fmt, ap);
+	va_end(ap);
 }
 
 bool cn_doctor_read(const struct cn_doctor *x, char *ret, const char *fmt, ...)

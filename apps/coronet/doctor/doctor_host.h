@@ -75,6 +75,10 @@ struct cn_doctor {
 void cn_doctor_say(struct cn_doctor *x, bool ok, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
+/** Prints a drawback or a risk: marked `note` if it is tolerable, else `FIX`. @role any */
+void cn_doctor_note(struct cn_doctor *x, bool is_tolerable, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+
 /**
  * Reads the first line of the file whose path fmt gives.
  *

@@ -21,10 +21,10 @@ static void check(struct cn_doctor *x, uint64_t want_mib, uint64_t sizes, bool r
 		cn_doctor_say(x, true, "hugepages: %" PRIu64 " MiB free, %" PRIu64 " MiB needed",
 			room.free_mib, want_mib);
 	} else if (room.refusal[0] != '\0') {
-		cn_doctor_say(x, !required, "hugepages: %s%s",
+		cn_doctor_note(x, !required, "hugepages: %s%s",
 			required ? "" : "the daemon will use normal pages, because ", room.refusal);
 	} else {
-		cn_doctor_say(x, !required,
+		cn_doctor_note(x, !required,
 			"hugepages: %" PRIu64 " MiB free, %" PRIu64
 			" MiB %s: `sysctl vm.nr_hugepages=%" PRIu64 "` (pages of %" PRIu64
 			" MiB), or hugepages=%" PRIu64 " on the kernel command line",

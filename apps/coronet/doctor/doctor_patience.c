@@ -17,7 +17,7 @@ uint32_t cn_doctor_patience(const struct cn_conf *c, const char *root, FILE *out
 		return 0;
 	}
 	if (d->patience_ms > d->short_patience_ms) {
-		cn_doctor_say(&x, true,
+		cn_doctor_note(&x, true,
 			"patience: %sa silent member stays for %u ms, and a node that is cut off "
 			"keeps its quorum as long",
 			d->patience == CN_CONF_PATIENCE_AUTO ? "under the name corosync " : "",

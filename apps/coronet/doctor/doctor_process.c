@@ -60,7 +60,7 @@ static bool asks_for_realtime(const struct cn_doctor_patient *p)
 static void check_priority(struct cn_doctor *x)
 {
 	if (asks_for_realtime(x->p) && x->p->process.lacks_realtime) {
-		cn_doctor_say(x, !x->p->process.is_root,
+		cn_doctor_note(x, !x->p->process.is_root,
 			"real-time: this process may not have that priority, so a loaded host may "
 			"delay "
 			"its ring: grant CAP_SYS_NICE, or set system.sched_rr: no");
@@ -87,7 +87,7 @@ void cn_doctor_process(struct cn_doctor *x)
 	check_priority(x);
 	check_quota(x);
 	if (!x->p->process.locks_itself) {
-		cn_doctor_say(x, true,
+		cn_doctor_note(x, true,
 			"locked memory: this process has a limit, so paging may delay its ring: "
 			"LimitMEMLOCK=infinity or `ulimit -l unlimited` prevents that");
 	}

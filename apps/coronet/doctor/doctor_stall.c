@@ -44,7 +44,7 @@ uint32_t cn_doctor_stall(const struct cn_conf *c, const char *root, FILE *out)
 		(void)snprintf(remedy, sizeof remedy, "write `token_coefficient: %" PRId64 "`",
 			coefficient);
 	}
-	cn_doctor_say(&x, !cn_doctor_exists(&x, "/etc/pve"),
+	cn_doctor_note(&x, !cn_doctor_exists(&x, "/etc/pve"),
 		"patience: two hosts that fail in turn can stop all messages for %" PRIu64
 		" s, and each further one for another patience. For a watchdog of 60 s, as "
 		"Proxmox VE has, %s in the section totem on all nodes",

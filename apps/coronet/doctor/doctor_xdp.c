@@ -48,7 +48,7 @@ static bool check_kernel(struct cn_doctor *x, const char *device)
 		return true;
 	}
 	if (needs_root(rc)) {
-		cn_doctor_say(
+		cn_doctor_note(
 			x, true, "device %s: only root can check that XDP is allowed", device);
 	} else if (fd >= 0) {
 		cn_xdp_permission_explain(rc, why, sizeof why);
@@ -135,10 +135,10 @@ static void check_card(struct cn_doctor *x, const char *device, const struct cn_
 	int rc = cn_xdp_interface_check_bypass(i, why, sizeof why);
 
 	if (rc == -ENOTSUP || rc == -EBUSY) {
-		cn_doctor_say(x, rc == -ENOTSUP,
+		cn_doctor_note(x, rc == -ENOTSUP,
 			"device %s: the ring goes through the kernel, because %s", device, why);
 	} else if (rc != 0) {
-		cn_doctor_say(x, true, "device %s: %s", device, why);
+		cn_doctor_note(x, true, "device %s: %s", device, why);
 	} else if (obstacle != NULL) {
 		cn_doctor_say(x, false,
 			"device %s: the ring goes through the kernel, because %s %s", device,
@@ -193,7 +193,7 @@ static void check_routes(struct cn_doctor *x, const struct cn_conf *c, unsigned 
 			"CAP_NET_ADMIN",
 			from.port->device);
 	} else if (rc != 0) {
-		cn_doctor_say(x, true, "device %s: only root can check the IPsec policies",
+		cn_doctor_note(x, true, "device %s: only root can check the IPsec policies",
 			from.port->device);
 	}
 	from.policies = &policies;
@@ -208,7 +208,7 @@ static void check_routes(struct cn_doctor *x, const struct cn_conf *c, unsigned 
 		node.port = from.port->local.port;
 		route = cn_xdp_route_find(&from, &node, false);
 		if (cn_xdp_route_explain(route, &node, why, sizeof why)) {
-			cn_doctor_say(x, route.kind != CN_XDP_ROUTE_NONE, "device %s: %s",
+			cn_doctor_note(x, route.kind != CN_XDP_ROUTE_NONE, "device %s: %s",
 				from.port->device, why);
 		}
 	}

@@ -44,7 +44,7 @@ def frames(args):
         for argv, lacks, wanted in (
                 ([*card, "--mtu", "9000"], "\tnetmtu: 8972\n", "FIX .*`totem.netmtu: 8972`.*"),
                 ([*card, "--mtu", "9000"], "", ""), (card, "", ""),
-                (shared, "", "ok .*`dpdk.port.mtu: 9000` and `totem.netmtu: 8972`.*"),
+                (shared, "", "note .*`dpdk.port.mtu: 9000` and `totem.netmtu: 8972`.*"),
                 ([*shared, "--mtu", "9000"], "", "")):
             text, _ = Folder(args).written(*argv, *ONE_LINK)
             expect(("crypto_gcm" in text) == (kind.device in argv), text)

@@ -104,7 +104,7 @@ def gso_batches(args):
                "dstport 4789", f"addr add 10.77.0.{node}/24 dev vx0")
         packet_filter(run, 1, "inet", input='iifname "vx0" meta length > 1450 counter')
         each_once(run, "--rate", 200, "--min", 1500, "--max", 4000, in_batches=True)
-        says(run, "ok", "goes through the kernel, because vx0 is no Ethernet card")
+        says(run, "note", "goes through the kernel, because vx0 is no Ethernet card")
 
 
 def bridge(args):
@@ -113,7 +113,7 @@ def bridge(args):
         run.up()
         ip(run, 1, "link add br0 up type bridge", "link set eth0 master br0", "addr flush dev eth0",
            "addr add 10.77.0.1/24 dev br0")
-        says(run, "ok", "goes through the kernel, because br0 is no Ethernet card")
+        says(run, "note", "goes through the kernel, because br0 is no Ethernet card")
         expect("xdp" not in link(run), "the card keeps the XDP program")
         each_once(run, *BURSTS)
 
@@ -152,7 +152,7 @@ def another_interface(args):
         for node in run.nodes:
             packet_filter(run, node, "inet", input="meta l4proto udp drop")
             ip(run, node, "link set side up", f"route add 10.77.0.{3 - node} dev side")
-        says(run, "ok", "10.77.0.2 is reached through the kernel: its route leaves by another")
+        says(run, "note", "10.77.0.2 is reached through the kernel: its route leaves by another")
         go_on(run, 100)
         for node in run.nodes:
             run.cluster.run(node, ["nft", "flush", "ruleset"])
@@ -177,7 +177,7 @@ def ipsec(args):
             ip(run, node, "xfrm policy add src 10.77.0.0/24 dst 10.77.0.0/24 dir out "
                "tmpl proto esp mode transport")
         run.cluster.start()
-        says(run, "ok", "an IPsec policy covers it")
+        says(run, "note", "an IPsec policy covers it")
         vsrun.wait_for(lambda: counter(run, 1, "transport.tx_frames") > 10, 60, "node 1 is mute")
         expect(counter(run, 2, "transport.rx_frames") == 0, "node 1 sends in the clear")
         for node in run.nodes:
@@ -199,7 +199,7 @@ def ipsec_beside_multicast(args):
                             for direction in ("in", "out")))
         packet_filter(run, 1, "netdev", ingress="ip daddr 10.77.0.1 meta l4proto udp counter")
         run.cluster.start()
-        says(run, "ok", "an IPsec policy covers it")
+        says(run, "note", "an IPsec policy covers it")
         run.cluster.wait_log(2, "an IPsec policy covers it")
         vsrun.wait_for(lambda: min(map(arrived, run.nodes)) > 20, 60, "few multicasts arrive")
         expect(counter(run, 1, "dpdk.0.rx_clear") == 0, "node 1 drops multicasts")

@@ -69,6 +69,7 @@ static void cn_doctor_stall__too_long__advises_the_highest_coefficient_that_fits
 		char totem[128];
 
 		assert_false(fits(n_nodes, files[i % 3]));
+		assert_ptr_equal(strstr(said, "note patience: "), said);
 		assert_non_null(strstr(said, ADVICE));
 		advised = strtoul(strstr(said, ADVICE) + strlen(ADVICE), NULL, 10);
 		for (uint32_t more = 0; more < 2; more++) {
@@ -103,6 +104,7 @@ static void cn_doctor_stall__on_proxmox__to_be_fixed(void **state)
 	assert_non_null(mkdtemp(root));
 	assert_true(chdir(root) == 0 && mkdir("etc", 0700) == 0 && mkdir("etc/pve", 0700) == 0);
 	assert_int_equal(examine(root, 28, ""), 1);
+	assert_ptr_equal(strstr(said, "FIX  patience: "), said);
 	assert_non_null(strstr(said, "for 89 s"));
 	assert_non_null(strstr(said, ADVICE "298`"));
 	assert_true(rmdir("etc/pve") == 0 && rmdir("etc") == 0 && rmdir(root) == 0);

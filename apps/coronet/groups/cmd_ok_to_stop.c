@@ -35,6 +35,19 @@ struct options {
 	char **names; /**< [n_names] of the nodes */
 };
 
+/** `--wait 3` reads as three seconds. Scripts rely on its meaning, so that is only pointed out. */
+static void explain_number_after_wait(const char *next)
+{
+	uint64_t number;
+
+	if (next != NULL && cn_integer_parse(next, 0, UINT32_MAX, &number)) {
+		(void)fprintf(stderr,
+			"coronet ok-to-stop: --wait %s asks about node %s. For a time limit, write "
+			"--wait=%s.\n",
+			next, next, next);
+	}
+}
+
 static bool parse_options(int argc, char **argv, struct options *ret)
 {
 	static const struct option options[] = {{"wait", optional_argument, NULL, 'w'}, {0}};
@@ -46,6 +59,9 @@ static bool parse_options(int argc, char **argv, struct options *ret)
 		if (optarg != NULL &&
 			!cn_args_number("--wait", optarg, 0, WAIT_SECONDS_MAX, &seconds)) {
 			return false;
+		}
+		if (optarg == NULL) {
+			explain_number_after_wait(argv[optind]);
 		}
 		ret->deadline = optarg != NULL ? cn_clock_now() + CN_SEC(seconds) : CN_NEVER;
 	}
@@ -106,12 +122,19 @@ static bool find_nodes(const struct options *o, struct cn_status_ids *ret)
 	return true;
 }
 
-/** Leaves in `status` the end of a span of WATCH, from *ret_since, in one synchronised ring. */
-static bool watch(uint64_t *ret_since, FILE *out)
+/**
+ * Leaves in `status` the end of a span of WATCH, from q->since_ns, in one synchronised ring.
+ *
+ * @param ret the answer, if there is no such span
+ */
+static bool watch(struct cn_stop_question *q, FILE *out, enum cn_stop_answer *ret)
 {
 	cn_ns give_up_at = cn_clock_now() + ATTEMPT_MAX;
 	cn_ns since = 0;
 	uint64_t changed_at = 0;
+	/* Kept, because the status of a new ring no longer has the members that it has dropped. */
+	struct cn_status_ids silent = {0};
+	struct cn_status_ids crashed = {0};
 
 	while (read_status(out)) {
 		bool is_steady = status.state == CN_STATE_OPERATIONAL && status.window_size != 0;
@@ -120,13 +143,19 @@ static bool watch(uint64_t *ret_since, FILE *out)
 			since = is_steady ? cn_clock_now() : 0;
 			changed_at = status.change.at_ns;
 		} else if (status.written_ns >= since + WATCH) {
-			*ret_since = since;
+			q->since_ns = since;
 			return true;
 		}
+		if (status.silent.n != 0) {
+			silent = status.silent;
+			crashed = status.crashed;
+		}
 		if (cn_clock_now() >= give_up_at) {
-			(void)fputs("The ring keeps changing, or the daemon hangs. Run coronet "
-				    "diagnose.\n",
-				out);
+			if (cn_clock_now() < status.written_ns + WATCH) {
+				*ret = cn_stop_check_unsteady(&silent, &crashed, q, out);
+			} else {
+				(void)fputs("The daemon hangs. Run coronet diagnose.\n", out);
+			}
 			break;
 		}
 		(void)poll(NULL, 0, LOOK_MS); /* a shorter sleep does no harm */
@@ -193,7 +222,7 @@ static bool attempt(
 	if (!find_nodes(o, &q->nodes)) {
 		return false;
 	}
-	if (watch(&q->since_ns, out) && count_votes(q, out)) {
+	if (watch(q, out, ret) && count_votes(q, out)) {
 		*ret = cn_stop_check(&status, q, out);
 	}
 	if (*ret == CN_STOP_YES && !status.watches_all) {

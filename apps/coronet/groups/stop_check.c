@@ -167,6 +167,34 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 	return CN_STOP_NO;
 }
 
+static void name_silent(
+	const struct cn_status_ids *silent, const struct cn_status_ids *crashed, FILE *out)
+{
+	for (const uint32_t *id = silent->id; id < silent->id + silent->n; id++) {
+		(void)fprintf(out, "Node %u is not counted: %s.\n", *id,
+			cn_ids_has(crashed->id, crashed->n, *id)
+				? "its daemon crashed or was killed"
+				: "no heartbeat comes from it");
+	}
+}
+
+enum cn_stop_answer cn_stop_check_unsteady(const struct cn_status_ids *silent,
+	const struct cn_status_ids *crashed, const struct cn_stop_question *q, FILE *out)
+{
+	bool has_other_failed = false;
+
+	if (silent->n == 0) {
+		(void)fputs("The ring keeps changing. Run coronet diagnose.\n", out);
+		return CN_STOP_UNKNOWN;
+	}
+	(void)fputs("The ring is changing, because a member has failed.\n", out);
+	name_silent(silent, crashed, out);
+	for (uint32_t i = 0; i < silent->n; i++) {
+		has_other_failed |= !cn_ids_has(q->nodes.id, q->nodes.n, silent->id[i]);
+	}
+	return has_other_failed ? CN_STOP_NO : CN_STOP_UNKNOWN;
+}
+
 enum cn_stop_answer cn_stop_check(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
 {
@@ -180,12 +208,7 @@ enum cn_stop_answer cn_stop_check(
 	add_nodes(&gone, &left_out);
 	add_nodes(&after.nodes, &left_out);
 	answer = check_quorum(s, &after, &gone, out);
-	for (const uint32_t *id = s->silent.id; id < s->silent.id + s->silent.n; id++) {
-		(void)fprintf(out, "Node %u is not counted: %s.\n", *id,
-			cn_ids_has(s->crashed.id, s->crashed.n, *id)
-				? "its daemon crashed or was killed"
-				: "no heartbeat comes from it");
-	}
+	name_silent(&s->silent, &s->crashed, out);
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		enum cn_stop_answer of_group = check_group(s, &g, &after, out);
 

@@ -29,4 +29,15 @@ struct cn_stop_question {
 enum cn_stop_answer cn_stop_check(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out);
 
+/**
+ * The answer while no ring is steady, so that no replica reports. It is never yes.
+ *
+ * @param silent  the members that have failed meanwhile
+ * @param crashed those of them whose daemon is known to have crashed
+ * @return no, if a member has failed that is not to be stopped; else unknown
+ * @role any
+ */
+enum cn_stop_answer cn_stop_check_unsteady(const struct cn_status_ids *silent,
+	const struct cn_status_ids *crashed, const struct cn_stop_question *q, FILE *out);
+
 #endif

@@ -39,6 +39,16 @@ def failed_member(args, transport):
         expect("cable" not in text and status(run)["members"] == 3, text)
 
 
+def ring_being_formed(args):
+    """The token is lost, and the next ring waits for the crashed member."""
+    with vsrun.Run(args.build, 3, {"token": 1000, "consensus": 90000, "patience": "corosync"},
+                   extra=VOTEQUORUM) as run:
+        run.up()
+        run.cluster.kill(3)
+        vsrun.wait_for(lambda: status(run)["state"] != "operational", 60, "the ring stays")
+        answers(run, 1, "Node 3 is not counted: its daemon crashed")
+
+
 def without_heartbeats(args):
     """Only the stalled ring shows the failure."""
     with vsrun.Run(args.build, 3, {"token": 20000, "failure_detection": "classic"},
@@ -51,4 +61,5 @@ def without_heartbeats(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [*over_each_transport(failed_member),
+                                           ("a ring is being formed", ring_being_formed),
                                            ("without heartbeats", without_heartbeats)])

@@ -159,6 +159,23 @@ static void left_out__has_a_replica__it_is_no_copy(void **state)
 			  "Group \"g\" would have 1 of the 2 copies that it needs.\n");
 }
 
+static void unsteady__a_member_has_failed__no_for_the_others(void **state)
+{
+	static const struct cn_status_ids none;
+	static const struct cn_status_ids three = {.n = 1, .id = {3}};
+	const struct cn_stop_question of_one = {.nodes = {.n = 1, .id = {1}}};
+	const struct cn_stop_question of_three = {.nodes = three};
+	char said[1024] = "";
+	FILE *out = fmemopen(said, sizeof said, "w");
+
+	(void)state;
+	assert_int_equal(cn_stop_check_unsteady(&none, &none, &of_one, out), CN_STOP_UNKNOWN);
+	assert_int_equal(cn_stop_check_unsteady(&three, &three, &of_three, out), CN_STOP_UNKNOWN);
+	assert_int_equal(cn_stop_check_unsteady(&three, &none, &of_one, out), CN_STOP_NO);
+	(void)fclose(out);
+	assert_non_null(strstr(said, "Node 3 is not counted: no heartbeat"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -168,6 +185,7 @@ int main(void)
 		cmocka_unit_test(overdue__passing_or_with_other_timers__is_no_evidence),
 		cmocka_unit_test(silent_member__its_other_paths_are_unknown__it_is_not_counted),
 		cmocka_unit_test(left_out__has_a_replica__it_is_no_copy),
+		cmocka_unit_test(unsteady__a_member_has_failed__no_for_the_others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

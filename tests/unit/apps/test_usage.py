@@ -7,6 +7,7 @@ None of this needs a daemon.
 usage: test_usage.py CORONET
 """
 import os
+import pathlib
 import re
 import shlex
 import subprocess
@@ -39,8 +40,22 @@ def names(err, command, word):
 def run(*argv):
     """(exit status, standard output, standard error)"""
     done = subprocess.run([*EMULATOR, *argv], capture_output=True, text=True, timeout=60,
-                          check=False)
+                          check=False, env={**os.environ, "CORONET_RUNTIME_DIR": "/nonexistent"})
     return done.returncode, done.stdout, done.stderr
+
+
+def number_after_wait(coronet):
+    """`--wait 3` means node 3. The command says so, and no example of the manual reads that way."""
+    docs = pathlib.Path(__file__).resolve().parents[3] / "docs"
+    wrong = [f"{page}: {found}" for page in docs.rglob("*.md") if page.name != "release-notes.md"
+             for found in re.findall(r"ok-to-stop --wait \d+", page.read_text("utf-8"))]
+    # The last option ends the wait for a daemon.
+    for line, is_named in (("--wait 3 --wait=0", True), ("3 --wait --wait=0", False),
+                           ("--wait=0 3", False), ("--wait alpha --wait=0", False)):
+        status, _, err = run(coronet, "ok-to-stop", *line.split())
+        if status != 2 or ("--wait=3" in err) != is_named:
+            wrong.append(f"ok-to-stop {line}: {status}, {err!r}")
+    return wrong
 
 
 def main(coronet):
@@ -75,6 +90,7 @@ def main(coronet):
             wrong.append(f"{words}: {status}, {out!r}, {err!r}")
     if run(coronet, "config", "doc") != run(coronet, "conf", "doc"):
         wrong.append("config is not another name for conf")
+    wrong += number_after_wait(coronet)
     with open("/dev/full", "wb") as full:
         for words in (["version"], ["version", "--help"], ["conf", "doc"]):
             done = subprocess.run([*EMULATOR, coronet, *words], stdout=full, stderr=subprocess.PIPE,

@@ -168,6 +168,33 @@ def cleared(args):
         run.stop()
 
 
+def nothing_found(args):
+    """A missing file and an empty match are named. The latter keeps its status 0, for scripts."""
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
+        run.up()
+        broken, replica = f"{run.cluster.dir}/broken.conf", f"{run.cluster.dir}/replica"
+        coronet(run, "replica", "create", "book", replica)
+        with open(broken, "w", encoding="ascii") as f:
+            f.write("totem {\n}\n}\n")
+        for line, status, said in (
+                ("conf show totem.patience", 2, "totem.patience: .*No such file.*\n.*grep"),
+                (f"conf show {run.cluster.dir}", 2, "Is a directory\n$"),
+                (f"conf show {broken}", 2, "broken.conf:3: "),
+                ("stats stages", 0, 'no statistic begins with "stages"'),
+                ("stats --prometheus stages", 0, 'no statistic begins with "stages"'),
+                ("stats --prometheus dpdk.xstats", 0, "no statistic begins with"),
+                (f"replica dump --from 99 {replica}", 0, "the log ends at index"),
+                (f"replica dump --since 2099-01-01T00:00:00Z {replica}", 0, "no entry is that"),
+                ("stats stage.", 0, None), ("stats --prometheus stage.", 0, None)):
+            done = run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", *line.split()],
+                                   check=False)
+            is_right = (re.search(said, done.stderr) and not done.stdout if said
+                        else done.stdout and not done.stderr)
+            if done.returncode != status or not is_right:
+                raise vsrun.Failed(f"{line}: {done}")
+        run.stop()
+
+
 def gone(args):
     """A daemon that is killed while somebody looks."""
     with vsrun.Run(args.build, 1, seed=args.seed) as run:
@@ -190,7 +217,8 @@ def gone(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("forms", forms), ("quorum", quorum),
-                       ("cleared pauses", cleared), ("daemon gone", gone)])
+                       ("cleared pauses", cleared), ("nothing found", nothing_found),
+                       ("daemon gone", gone)])
 
 
 if __name__ == "__main__":

@@ -172,6 +172,12 @@ static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *
 			", so it may lack entries since that time\n",
 			first);
 	}
+	if (first > last && (args->from != 0 || args->since_ns != 0)) {
+		(void)fprintf(stderr,
+			"coronet replica: no entry is that late; the log ends at index %" PRIu64
+			"\n",
+			last);
+	}
 	for (uint64_t index = first; index <= last && ferror(stdout) == 0; index++) {
 		enum cn_entry_fate fate;
 		const struct cn_entry *entry = cn_replica_reader_entry(reader, index, &fate);

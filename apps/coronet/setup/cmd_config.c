@@ -15,6 +15,7 @@
 #include "rings/base/integer.h"
 
 #include <corosync/cmap.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -188,6 +189,23 @@ static void show_defaults(cmap_handle_t h, const struct cn_conf_tree *t)
 	}
 }
 
+/** Says why a file has not been parsed. Without an error in `d`, memory has run out. */
+static void explain_failure(const char *path, const struct cn_conf_diags *d)
+{
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->d[i].error) { /* it names its file */
+			(void)fprintf(stderr, "coronet conf: %s\n", d->d[i].text);
+		}
+	}
+	if (d->n_errors == 0) {
+		(void)fprintf(stderr, "coronet conf: %s: %s\n", path, strerror(ENOMEM));
+	} else if (cn_schema_find(path) != NULL) {
+		(void)fprintf(stderr,
+			"The argument is a file, not a key. Try: coronet conf show | grep %s\n",
+			path);
+	}
+}
+
 /** @param path what the daemon has read; NULL: it is asked. @return enum cn_cmd_status */
 static int show(const char *path)
 {
@@ -206,10 +224,7 @@ static int show(const char *path)
 		return complain("the daemon is not responding", err);
 	}
 	if (cn_conf_parse_file(&t, &d, path) != 0 || cn_conf_tree_seal(&t) != 0) {
-		(void)fprintf(stderr,
-			"coronet conf: %s is not a valid configuration; run coronet conf check "
-			"for details\n",
-			path);
+		explain_failure(path, &d);
 		status = CN_CMD_FAILED;
 	} else {
 		status = show_set(h, &t);

@@ -18,6 +18,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static bool wanted(const char *name, const char *prefix)
@@ -29,6 +30,7 @@ static bool wanted(const char *name, const char *prefix)
 struct form {
 	const char *prefix; /**< names that begin so; NULL: all */
 	bool prometheus;
+	FILE *out;
 };
 
 static void print_value(void *form, const char *name, enum cn_render_kind kind, uint64_t value)
@@ -39,9 +41,9 @@ static void print_value(void *form, const char *name, enum cn_render_kind kind, 
 		return;
 	}
 	if (f->prometheus) {
-		cn_exposition_stat(stdout, name, NULL, kind == CN_RENDER_COUNTER, value);
+		cn_exposition_stat(f->out, name, NULL, kind == CN_RENDER_COUNTER, value);
 	} else {
-		(void)printf("%s %" PRIu64 "\n", name, value);
+		(void)fprintf(f->out, "%s %" PRIu64 "\n", name, value);
 	}
 }
 
@@ -55,7 +57,7 @@ static void print_stages(const struct cn_pages *pages, struct form *f)
 	const struct cn_senders_page *p = cn_pages_find(pages, CN_STATUS_PAGE_COUNTERS, sizeof *p);
 
 	if (p != NULL && f->prometheus) {
-		cn_stages_output_metrics(&p->latency, f->prefix != NULL ? f->prefix : "", stdout);
+		cn_stages_output_metrics(&p->latency, f->prefix != NULL ? f->prefix : "", f->out);
 	} else if (p != NULL) {
 		cn_stages_output_each(&p->latency, print_value, f);
 	}
@@ -87,11 +89,53 @@ static bool parse_options(int argc, char **argv, struct form *ret)
 	return opt == -1 && cn_args_end_at(argc, argv, optind + 1);
 }
 
+static void print_all(const struct cn_pages *pages, struct form *f)
+{
+	cn_counters_each(pages, print_value, f);
+	print_stages(pages, f);
+	if (f->prometheus && wanted("dpdk.xstats", f->prefix)) {
+		cn_xstats_output_metrics(pages, f->out);
+	}
+	if (f->prometheus) {
+		print_status(pages, f);
+	}
+}
+
+/**
+ * Collects the output, to tell whether there is any. None is no failure, because a script may ask
+ * every node for the counters of a transport that only some have.
+ */
+static int print_or_explain(const struct cn_pages *pages, struct form *f)
+{
+	char *text = NULL;
+	size_t len = 0;
+	int status = CN_CMD_OK;
+
+	f->out = open_memstream(&text, &len);
+	if (f->out != NULL) {
+		print_all(pages, f);
+	}
+	if (f->out == NULL || fclose(f->out) != 0) {
+		perror("coronet stats");
+		status = CN_CMD_FAILED;
+	} else if (len == 0 && f->prefix != NULL) {
+		(void)fprintf(stderr,
+			"coronet stats: no statistic begins with \"%s\"; without a prefix, all are "
+			"listed\n",
+			f->prefix);
+	} else {
+		(void)fwrite(text, 1, len, stdout); /* main.c checks the stream */
+	}
+	free(text);
+	return status;
+}
+
 int cn_cmd_stats(int argc, char **argv)
 {
 	struct form f;
 	char errbuf[256];
 	struct cn_pages pages;
+	int status;
 
 	if (!parse_options(argc, argv, &f)) {
 		return CN_CMD_USAGE;
@@ -100,14 +144,7 @@ int cn_cmd_stats(int argc, char **argv)
 		(void)fprintf(stderr, "coronet stats: %s\n", errbuf);
 		return CN_CMD_FAILED;
 	}
-	cn_counters_each(&pages, print_value, &f);
-	print_stages(&pages, &f);
-	if (f.prometheus && wanted("dpdk.xstats", f.prefix)) {
-		cn_xstats_output_metrics(&pages, stdout);
-	}
-	if (f.prometheus) {
-		print_status(&pages, &f);
-	}
+	status = print_or_explain(&pages, &f);
 	cn_pages_close(&pages);
-	return CN_CMD_OK;
+	return status;
 }

@@ -69,8 +69,10 @@ def lossy_path(a, b, percent):
 def deaf(node):
     """The node receives nothing for a long time, while the others hear it."""
     def fault(hosts):
+        begin = time.time()
         hosts.cluster.deaf(node)
         hosts.sleep(LONG)
+        hosts.figures[harms.TOLD_LATE] = harms.told_late(hosts.history(), begin)
         hosts.check_service()
         hosts.cluster.deaf(node, False)
     return fault

@@ -38,6 +38,11 @@ DELAYS = {
 }
 LATE_FACTOR = 1.25
 
+# How much later one side of a split is told of it than the other. Beside a deaf node Corosync forms
+# both rings at once, but often tells the hearing node's clients one consensus timeout late. They
+# keep their old quorum meanwhile, so that time belongs to Corosync's two quorums, if it has any.
+TOLD_LATE = "told late [s]"
+
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
 Event = collections.namedtuple("Event", "time node kind numbers")
@@ -104,6 +109,15 @@ def longest_wait(writes, begin):
                 for before, after in itertools.pairwise(events) if after.time > begin), default=0)
 
 
+def told_late(events, begin):
+    """From the first to the last node's first notice of a ring or a quorum after `begin`."""
+    first = {}
+    for event in sorted(events, key=lambda event: event.time):
+        if event.kind == "quorum" and event.time > begin:
+            first.setdefault(event.node, event.time)
+    return max(first.values(), default=0) - min(first.values(), default=0)
+
+
 def takeover(events, node, n_nodes):
     """The times from the others' first ring without the node to what then happens, if it does."""
     def first(kind, is_own, test=lambda *_: True):
@@ -118,6 +132,8 @@ def takeover(events, node, n_nodes):
 
 def worse(coronet, corosync, early_by=0):
     """The harms of which Coronet has more. A return that is early_by seconds sooner is none."""
+    if both := corosync.get("two quorums [s]"):
+        corosync = corosync | {"two quorums [s]": both + corosync.get(TOLD_LATE, 0)}
     more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
     more += [delay for delay, margin in DELAYS.items()

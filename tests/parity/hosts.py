@@ -18,7 +18,7 @@ import harms
 import isolate
 import netns
 import vsrun
-from checks import expect
+from checks import Void, expect, expect_safe
 
 sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
 
@@ -48,10 +48,11 @@ class Hosts:
     def __init__(self, daemon, build, n_nodes, quorum="", totem=(), releases=()):
         """quorum: the lines of that section, besides the provider. totem: more keys of that one.
         releases: {node: the installed release that it runs instead, or None for Corosync}."""
+        self.is_corosync = daemon == "Corosync"
         self.witness, self.has_device = f"{build}/tests/parity/witness", "device" in quorum
         self.nodes = tuple(range(1, n_nodes + 1))
         places = self.nodes + (ARBITER,) * self.has_device
-        kinds = dict.fromkeys(places, netns.Corosync() if daemon == "Corosync"
+        kinds = dict.fromkeys(places, netns.Corosync() if self.is_corosync
                               else as_corosync(netns.Coronet.of_build(build)))
         kinds |= {node: as_corosync(tree.kind()) if tree else netns.Corosync()
                   for node, tree in dict(releases).items()}
@@ -60,7 +61,7 @@ class Hosts:
         self.running, self.killed, self.fenced, self.rebooted = set(), set(), set(), set()
         self.crashed = set()  # daemons that the fault brings back, so their loss is a harm
         self.transport = self.totem.get("transport", "knet")
-        self.off = set()
+        self.off, self.system = set(), {}
         self.programs = collections.defaultdict(list)
         self.newest = {}  # the process of each node and name
         self.notes, self.figures = [], collections.Counter()
@@ -73,10 +74,16 @@ class Hosts:
         text = netns.conf_text(
             {n: self.cluster.nodes[n].addr for n in self.nodes}, self.transport,
             (key if self.transport == "knet" else {}) | self.totem | totem,
-            {"state_dir": self.cluster.nodes[node].state_dir},
+            self.system | {"state_dir": self.cluster.nodes[node].state_dir},
             f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n")
         name = f"name: node{self.heavy}\n"
         self.cluster.set_conf(node, text.replace(name, f"{name}quorum_votes: {len(self.nodes)}\n"))
+
+    def use_default_priority(self):
+        """The daemons start with real-time priority, as installed ones do, if the user may."""
+        self.system = {"sched_rr": None, "priority": None}
+        for node in self.nodes:
+            self.configure(node)
 
     # --- programs ------------------------------------------------------------------------------
 
@@ -216,9 +223,22 @@ class Hosts:
 
     # --- observations --------------------------------------------------------------------------
 
+    def check_daemons(self):
+        """Ends the play if a daemon has crashed that no fault has touched. Corosync 3.1.7 does so
+        now and then beside a quorum device, on the assertion `sender_node != NULL`. That voids
+        only its own play: in a mixed ring, Coronet may have caused it."""
+        for node in sorted(self.running):
+            status = self.newest[node, "daemon"].poll()
+            if status in vsrun.CRASHES:
+                last = " / ".join(self.output(node, "daemon").read_text().splitlines()[-2:])
+                text = f"daemon {node} has ended with {signal.Signals(-status).name}: {last}"
+                expect_safe(self.is_corosync, text)
+                raise Void(f"Corosync's {text}")
+
     def wait(self, condition, text):
         def holds():
             self.sleep(0.1)
+            self.check_daemons()
             return condition()
         vsrun.wait_for(holds, PATIENCE, text)
 
@@ -269,6 +289,7 @@ class Hosts:
     def play(self, fault):
         """Returns the figures of a fault, once all nodes work again or the patience has ended."""
         def stuck():
+            self.check_daemons()
             return [node for node in sorted(self.running)
                     if not (self.is_whole(node) and self.works(node, since))]
 

@@ -2,7 +2,10 @@
 """Plays each row of a table to Corosync and to Coronet, and fails where Coronet is worse.
 
 A play mostly waits. So each runs in a copy of the script, in namespaces of its own, beside others.
-Its logs stay in the build's folder parity/, or in that of --keep.
+Its logs and figures stay in the build's folder parity/, or in that of --keep.
+
+If the reference's play is void, only that one is repeated. Coronet's is compared with the next, so
+a void play gives Coronet no second try. voids.py has the causes that figures can show.
 """
 
 import collections
@@ -36,8 +39,8 @@ import release  # noqa: E402
 PLAY = "CORONET_PARITY_PLAY"
 # Between two starts, which take most of a play's CPU time [s].
 STAGGER = 0.7
-# Of a copy that has met something Unsafe.
-EXIT_UNSAFE = 3
+# Of a copy that has met something Unsafe, and of one whose play is void.
+EXIT_UNSAFE, EXIT_VOID = 3, 4
 TWICE = "the resource ran on two hosts at once"
 
 
@@ -56,7 +59,13 @@ class Row:
     # Nodes that no working ring can keep, and that are told so. Corosync may drop and tell fewer,
     # by having no working ring at all.
     must_drop: int = 0
+    # Harms that chance decides once nodes of the release, and no others, have dropped a node. They
+    # are not compared if both plays have dropped it.
+    by_chance: tuple = ()
+    void: collections.abc.Callable = None  # one of voids.py
     early_by: int = 0  # seconds by which a dropped node may return sooner, whatever the share
+    # The daemons have their default priority, so that other plays cannot keep them from a CPU.
+    realtime: bool = False
     short: bool = False  # it also runs without --full
     long: bool = True  # it runs with --full; otherwise only if --only selects it
 
@@ -101,15 +110,23 @@ def _stalls(path, row):
 
 
 def _play(args, row, daemon):
-    shutil.rmtree(args.keep, ignore_errors=True)
     old = range(1, row.nodes + 1) if daemon in release.RELEASES else row.not_upgraded
     tree = release.beside(args, row.reference).old if row.reference in release.RELEASES else None
     hosts = row.hosts(daemon, args.build, row.nodes, row.quorum, row.totem,
                       dict.fromkeys(old, tree))
     try:
         with _stalls(pathlib.Path(args.keep, "stalls.json"), row):
+            if row.realtime:
+                hosts.use_default_priority()
             hosts.boot(row.late)
-            print(json.dumps(hosts.play(row.fault)))
+            figures = json.dumps(hosts.play(row.fault))
+        pathlib.Path(args.keep, "figures.json").write_text(figures)
+        print(figures)
+    except (checks.Unsafe, checks.Void):
+        raise
+    except Exception:
+        hosts.check_daemons()  # a tool may have failed for lack of its daemon
+        raise
     finally:
         for node in hosts.nodes:
             shutil.copytree(hosts.cluster.nodes[node].dir, f"{args.keep}/node{node}",
@@ -119,53 +136,102 @@ def _play(args, row, daemon):
         hosts.cluster.close()
 
 
-def _logs(args, row):
-    return os.path.join(args.keep or f"{args.build}/parity", re.sub(r"[^\w.]+", "-", row.name))
-
-
-def _launch(args, row, daemon, gate):
+def _launch(args, row, gate, daemon, logs):
     with gate:
         time.sleep(STAGGER)
     env = {name: value for name, value in os.environ.items() if name != isolate.MARK}
-    return subprocess.run([sys.executable, sys.argv[0], "--build", args.build,
-                           "--keep", f"{_logs(args, row)}/{daemon}", *["--full"] * args.full],
+    done = subprocess.run([sys.executable, sys.argv[0], "--build", args.build, "--keep", logs,
+                           *["--full"] * args.full],
                           env=env | {PLAY: f"{daemon} {row.name}"}, capture_output=True, text=True,
                           check=False)
+    stalls = pathlib.Path(logs, "stalls.json")
+    return done, json.loads(stalls.read_text()) if stalls.exists() else ([], [])
 
 
 def _figures(done, daemon):
     said = f"on {daemon}: {done.stdout}{done.stderr[-1500:]}"
     checks.expect_safe(done.returncode != EXIT_UNSAFE, said)
+    if done.returncode == EXIT_VOID:
+        raise checks.Void(done.stdout.strip())
     checks.expect(done.returncode == 0, said)
     return json.loads(done.stdout)
 
 
-def _judge(args, row, ahead, start):
-    """ahead: the plays that were started for the row. A repeat has to start others."""
-    plays, ahead[:] = ahead[:] or start(), []
-    concurrent.futures.wait(plays)
-    for path in pathlib.Path(_logs(args, row)).glob("*/stalls.json"):
-        checks.met_stalls(*json.loads(path.read_text()))
-    try:
+def _worse(row, coronet, reference):
+    allowed = {harm: max(reference.get(harm, 0), row.must_drop)
+               for harm in ("dropped", "told no quorum")}
+    if coronet.get("dropped") and reference.get("dropped"):
+        allowed |= {harm: max(reference.get(harm, 0), 1) for harm in row.by_chance}
+    return harms.worse(coronet, reference | allowed, row.early_by)
+
+
+def compare(row, coronet, reference):
+    """Fails where Coronet's figures are worse; returns both in words. The reference's play is void
+    only if that accounts for each harm of which Coronet has more."""
+    text = f"Coronet: {harms.describe(coronet)}; {row.reference}: {harms.describe(reference)}"
+    worse = _worse(row, coronet, reference)
+    if worse and row.void and (found := row.void(reference)):
+        cause, usual = found
+        if not _worse(row, coronet, reference | usual):
+            raise checks.Void(f"{cause}. {text}")
+    checks.expect_safe("ran twice" not in worse, f"{TWICE}. {text}")
+    checks.expect_safe("two quorums [s]" not in worse, f"two quorums for longer. {text}")
+    checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")
+    checks.expect(not row.shows or reference.get(row.shows) and coronet.get(row.shows),
+                  f"both should have `{row.shows}`. {text}")
+    return text
+
+
+class Plays:
+    """The plays of one row. The first pair begins ahead of its turn.
+
+    launch(daemon, folder for its logs): makes a play, and returns its CompletedProcess and its
+    stalls. first, further: the executors for the first pair, and for those that are repeated."""
+
+    def __init__(self, row, logs, launch, first, further):
+        self.row, self.logs, self.launch, self.further = row, logs, launch, further
+        self.begun, self.counts = {}, collections.Counter()
+        shutil.rmtree(logs, ignore_errors=True)
+        self._begin(first)
+
+    def _begin(self, pool):
+        for daemon in (self.row.reference, "Coronet"):
+            if daemon not in self.begun:
+                self.counts[daemon] += 1
+                folder = f"{self.logs}/{daemon}-{self.counts[daemon]}"
+                self.begun[daemon] = pool.submit(self.launch, daemon, folder)
+
+    def _compare(self, plays):
+        row = self.row
+        (ours, our_stalls), (theirs, their_stalls) = (plays[daemon].result()
+                                                      for daemon in ("Coronet", row.reference))
+        for stalls in (our_stalls, their_stalls):
+            checks.met_stalls(*stalls)
         # Coronet's first, so that a failed play of the reference hides nothing Unsafe.
-        coronet = _figures(plays[1].result(), "Coronet")
-        text = f"Coronet: {harms.describe(coronet)}"
+        coronet = _figures(ours, "Coronet")
         # Where the reference has that harm by itself, Coronet is only compared with it.
         is_compared = row.not_upgraded and row.reference != "Corosync"
-        checks.expect_safe(is_compared or not coronet.get("ran twice"), f"{TWICE}. {text}")
-        reference = _figures(plays[0].result(), row.reference)
-        text += f"; {row.reference}: {harms.describe(reference)}"
-        worse = harms.worse(coronet, reference | {harm: max(reference[harm], row.must_drop)
-                                                  for harm in ("dropped", "told no quorum")},
-                            row.early_by)
-        checks.expect_safe("ran twice" not in worse, f"{TWICE}. {text}")
-        checks.expect_safe("two quorums [s]" not in worse, f"two quorums for longer. {text}")
-        checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")
-        checks.expect(not row.shows or reference.get(row.shows) and coronet.get(row.shows),
-                      f"both should have `{row.shows}`. {text}")
-    except checks.Failed as error:
-        raise checks.Failed(f"{error}\n        logs: {_logs(args, row)}") from error
-    return text
+        checks.expect_safe(is_compared or not coronet.get("ran twice"),
+                           f"{TWICE}. Coronet: {harms.describe(coronet)}")
+        # Until Coronet's play has been compared, it is not replaced.
+        self.begun["Coronet"] = plays["Coronet"]
+        reference = _figures(theirs, row.reference)
+        try:
+            return compare(row, coronet, reference)
+        except checks.Failed:
+            self.begun.clear()
+            raise
+
+    def judge(self):
+        """The part for checks.run_parts()."""
+        self._begin(self.further)
+        plays, self.begun = self.begun, {}
+        try:
+            text = self._compare(plays)
+        except checks.Failed as error:
+            raise checks.Failed(f"{error}\n        logs: {self.logs}") from error
+        self.begun.clear()
+        return text
 
 
 def run(args, table, at_once, programs=(), parts=()):
@@ -181,22 +247,24 @@ def run(args, table, at_once, programs=(), parts=()):
         (row,) = (row for row in table if row.name == name)
         try:
             _play(args, row, daemon)
-        except checks.Unsafe as error:
+        except (checks.Unsafe, checks.Void) as error:
             print(error)
-            sys.exit(EXIT_UNSAFE)
+            sys.exit(EXIT_UNSAFE if checks.Unsafe.count else EXIT_VOID)
         sys.exit(0)
     pool, gate = concurrent.futures.ThreadPoolExecutor(at_once), threading.Lock()
+    # A repeat does not wait behind the first plays of all later rows.
+    further = concurrent.futures.ThreadPoolExecutor(2)
     named = list(parts)
     chosen = [row for row in table
               if (args.only in row.name if args.only else row.long if args.full else row.short)]
     for version in {row.reference for row in chosen} & set(release.RELEASES):
         release.beside(args, version)  # a build would disturb the plays
     for row in chosen:
-        def start(row=row):
-            return [pool.submit(_launch, args, row, daemon, gate)
-                    for daemon in (row.reference, "Coronet")]
-        named.append((row.name, functools.partial(_judge, args, row, start(), start)))
+        logs = os.path.join(args.keep or f"{args.build}/parity", re.sub(r"[^\w.]+", "-", row.name))
+        launch = functools.partial(_launch, args, row, gate)
+        named.append((row.name, Plays(row, logs, launch, pool, further).judge))
     try:
         checks.run_parts(named, args.only)
     finally:
-        pool.shutdown(wait=False, cancel_futures=True)
+        for executor in (pool, further):
+            executor.shutdown(wait=False, cancel_futures=True)

@@ -11,12 +11,14 @@ with a restart after 0 to 12 s, and crash loops; the time of a return; each opti
 and a timeout that differs on one node. Many rows also run on udpu, on udp and beside one Corosync.
 """
 
+import functools
 import signal
 
 import harness  # noqa: F401
 import faults
 import harms
 import rows
+import voids
 import vsrun
 from checks import expect_equal
 from faults import LONG
@@ -35,6 +37,10 @@ OPTIONS = [("two_node", 2, "two_node: 1"), ("wait_for_all", 3, "wait_for_all: 1"
            ("allow_downscale", 3, "allow_downscale: 1\nexpected_votes_tracking: 1"),
            ("device ffsplit", 2, device("ffsplit")), ("device lms", 3, device("lms"))]
 
+# A node that wakes after it was dropped must merge within half a second, or it gives up its quorum.
+# Daemons without their real-time priority can wait longer than that for a CPU.
+Woken = functools.partial(Row, shows="dropped", realtime=True)
+
 # The longest come first.
 CASES = [
     Row("case: auto_tie_breaker, two nodes are unplugged and return",
@@ -51,17 +57,16 @@ CASES = [
     Row("case: the switch passes nothing for 3.3 s", faults.outage((1, 2, 3), 3.3), short=True),
     Row("case: one node gets a shorter token", faults.new_setting(3, token=1000)),
     Row("case: the first node gets a longer token", faults.new_setting(1, token=30000)),
-    Row("case: one node pauses until it is dropped", faults.pause((1,), 12), shows="dropped"),
-    Row("case: a guest is saved until it is dropped", lambda hosts: hosts.save(3, 12), hosts=Guests,
-        shows="dropped"),
-    Row("case: the first guest is saved until it is dropped", lambda hosts: hosts.save(1, 20), 5,
-        hosts=Guests, shows="dropped"),
+    Woken("case: one node pauses until it is dropped", faults.pause((1,), 12)),
+    Woken("case: a guest is saved until it is dropped", lambda hosts: hosts.save(3, 12),
+          hosts=Guests),
+    Woken("case: the first guest is saved until it is dropped", lambda hosts: hosts.save(1, 20), 5,
+          hosts=Guests),
     Row("case: a guest is saved for 5 s", lambda hosts: hosts.save(2, 5), hosts=Guests),
     Row("case: one node pauses again and again", faults.pause((2,), 4, 2, times=6)),
-    Row("case: one node is dropped in a pause, again and again", faults.pause((2,), 12, 2, times=3),
-        shows="dropped"),
-    Row("case: two of five are dropped in a pause", faults.pause((1, 4), 15, 0.5), 5,
-        shows="dropped"),
+    Woken("case: one node is dropped in a pause, again and again",
+          faults.pause((2,), 12, 2, times=3)),
+    Woken("case: two of five are dropped in a pause", faults.pause((1, 4), 15, 0.5), 5),
     Row("case: one cable fails again and again", faults.outage((2,), 3.3, times=5)),
     Row("case: a port fails for 2.5 s of every 4", faults.outage((2,), 2.5, 15, 1.5)),
     Row("case: one path breaks", faults.broken_paths((1, 2)), must_drop=1),
@@ -70,7 +75,7 @@ CASES = [
     Row("case: one node loses its carrier", faults.no_carrier((2,), 4)),
     Row("case: all nodes lose their carrier", faults.no_carrier((1, 2, 3), 4)),
     Row("case: all lose their carrier for long", faults.no_carrier((1, 2, 3), 15)),
-    Row("case: one node is deaf", faults.deaf(1)),
+    Row("case: one node is deaf", faults.deaf(1), void=voids.no_ring),
     Row("case: two_node, one node is deaf", faults.deaf(1), 2, "two_node: 1"),
     Row("case: last_man_standing, nodes go off in turn", faults.power_failure(5, 4, 3), 5,
         LAST_MAN),
@@ -78,8 +83,8 @@ CASES = [
         shows="two quorums [s]"),
     Row("case: with one node down, a daemon crashes and restarts", faults.crash_beside(3, 2),
         short=True),
-    *(Row(f"case: with a device, node {node} pauses until it is dropped", faults.pause((node,), 12),
-          2, device("ffsplit"), shows="dropped") for node in (1, 2)),
+    *(Woken(f"case: with a device, node {node} pauses until it is dropped",
+            faults.pause((node,), 12), 2, device("ffsplit")) for node in (1, 2)),
     Row("case: a rolling restart", faults.rolling_restart(2, 3)),
     Row("case: on udpu, a reload follows a restart", faults.reload_after_restart(3),
         totem={"transport": "udpu", "config_version": 1}),
@@ -113,7 +118,7 @@ def by_size():
             nodes = range(1, count + 1)
             for seconds in (1, 3, 5, 7, 10):
                 yield Row(f"size {n}: pause of {count} for {seconds} s",
-                          faults.pause(nodes, seconds, 0.5), n)
+                          faults.pause(nodes, seconds, 0.5), n, realtime=seconds >= 7)
                 yield Row(f"size {n}: outage of {count} for {seconds} s",
                           faults.outage(nodes, seconds), n)
 

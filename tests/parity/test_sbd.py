@@ -69,9 +69,13 @@ def table():
     for version in ("0.6.0", "0.7.0"):
         for old in STAGES:
             for seconds in (1, 12):
+                # If both other nodes run 0.6.0, they drop the crashed daemon at once. Chance then
+                # decides in either play whether sbd reboots its host before it is back.
+                is_race = (version, old, seconds) == ("0.6.0", (1, 2), 1)
                 yield Row(f"upgrade, {version} on {' and '.join(map(str, old))}: node 3 "
                           f"crashes for {seconds} s", faults.restart_and_wait(3, seconds),
-                          hosts=sbd.Sbd, reference=version, not_upgraded=old)
+                          hosts=sbd.Sbd, reference=version, not_upgraded=old,
+                          by_chance=("rebooted", "ran twice") * is_race)
 
 
 if __name__ == "__main__":

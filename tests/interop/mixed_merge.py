@@ -8,7 +8,7 @@ import time
 import netns
 import vscheck
 import vsrun
-from checks import expect, expect_safe
+from checks import Void, expect, expect_safe
 
 NODES = (1, 2, 3)
 # Arguments of the two clients of each node. Among coronetd: long messages as fast as they are
@@ -159,6 +159,23 @@ def check_reports(run, nodeid, counter, n_lost, possible):
         run.cluster.wait_log(nodeid, REPORTS[counter])
 
 
+class Check(vscheck.Check):
+    """Keeps apart, in `theirs`, the gaps that a client of one Corosync has in the messages of
+    another. On a loaded host they also arise where views differ, and losses() finds none there."""
+
+    def __init__(self, logs, corosyncs, *args):
+        super().__init__(logs, *args)
+        self.theirs = []
+        self.prefixes = tuple(f"{log.name}: {other.me} jumps" for log in logs for other in logs
+                              if len({log.me[0], other.me[0]} & corosyncs) == 2)
+
+    def report(self, rule, text):
+        if rule == "gap" and text.startswith(self.prefixes):
+            self.theirs.append(text)
+        else:
+            super().report(rule, text)
+
+
 @vscheck.without_gc()
 def logs_of(run, letters):
     """What the clients have written down."""
@@ -166,8 +183,9 @@ def logs_of(run, letters):
 
 
 @vscheck.without_gc()
-def judge(run, logs, letters):
-    """Lines of text on what must not be, and one of what was counted."""
+def judge(run, logs, letters, may_be_void=False):
+    """Lines of text on what must not be, and one of what was counted. may_be_void: the play is void
+    if nothing is wrong but gaps between two Corosyncs."""
     kind = dict(zip(NODES, letters))
     logs = [log for log in logs if log.me is not None]
     found = [one for loss in losses(logs) for one in split_by_cause(loss, logs, kind)]
@@ -182,11 +200,15 @@ def judge(run, logs, letters):
     tails = [loss for loss in found if is_freed_early(loss, logs, kind)]
     for loss in found:
         restore(loss, logs)
-    bad += vscheck.Check(logs, run.faults, run.token_ms).run()
+    check = Check(logs, {n for n in NODES if may_be_void and kind[n] == "c"}, run.faults,
+                  run.token_ms)
+    bad += check.run()
     for n in (n for n in NODES if kind[n] == "r" and not bad):
         n_lost, n_tails = (sum(loss.receiver == n for loss in some) for some in (found, tails))
         check_reports(run, n, "msg_missed", n_lost - n_tails, "c" in letters)
         check_reports(run, n, "frames_missed", n_tails, letters.count("c") > 1)
+    if check.theirs and not bad:
+        raise Void(f"one Corosync misses messages of the other: {'; '.join(check.theirs[:3])}")
     text = ", ".join(f"{count[a + b]} of {NAMES[a]}'s at {NAMES[b]}"
                      for a in sorted(set(letters)) for b in sorted(set(letters)))
     return bad, f"missing in equal views: {text}"
@@ -248,7 +270,7 @@ def part(letters, transport):
             time.sleep(1)
             run.finish()
             logs = logs_of(run, letters)
-            bad, text = judge(run, logs, letters)
+            bad, text = judge(run, logs, letters, may_be_void=True)
             got = sum(e.kind == "M" for log in logs for e in log.events)
             interrupted = sum(run.figures(n)["srp.msg_interrupted"]
                               for n, letter in zip(NODES, letters) if letter == "r")

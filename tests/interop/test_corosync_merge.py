@@ -12,7 +12,8 @@ middle of. What must hold, judged from what the clients wrote down:
     corosync has retransmitted a token to the other. A coronetd counts and logs that too;
   - outside these losses all of vscheck.py's rules hold.
 
-What corosync misses of corosync's senders has no bound. It is counted and printed.
+What corosync misses of corosync's senders has no bound. It is counted and printed. Where the views
+differ it breaks the rule `gap`; if nothing else is wrong, that play is void and is repeated.
 """
 
 import os

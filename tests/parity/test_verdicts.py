@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A planted fault fails a row whose reference can be void, is told late, or is left to chance.
+
+No daemon runs here: the plays' figures are given.
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import functools
+import json
+import pathlib
+import signal
+import subprocess
+import tempfile
+import types
+
+import harness  # noqa: F401
+import checks
+import harms
+import rows
+import voids
+from checks import expect_equal
+from hosts import Hosts
+
+ROW = functools.partial(rows.Row, "a row", None)
+DROPPED = {"split": 1, "dropped": 1, "told no quorum": 1}
+NO_RING = {"no service": 1}
+BOTH = "two quorums [s]"
+
+
+def outcome(function):
+    """The name of the exception that a function raises, or `ok`. It is planted, so it does not
+    count against the part that plants it."""
+    n_unsafe = checks.Unsafe.count
+    try:
+        function()
+    except (checks.Failed, checks.Void) as error:
+        return "Unsafe" if checks.Unsafe.count != n_unsafe else type(error).__name__
+    finally:
+        checks.Unsafe.count = n_unsafe
+    return "ok"
+
+
+def expect_verdicts(row, *cases):
+    for wanted, coronet, reference in cases:
+        expect_equal(f"{coronet} beside {reference}",
+                     outcome(functools.partial(rows.compare, row, coronet, reference)), wanted)
+
+
+def no_ring():
+    expect_verdicts(ROW(void=voids.no_ring),
+                    ("Void", DROPPED, NO_RING), ("ok", DROPPED, DROPPED | NO_RING),
+                    ("Failed", DROPPED, {}), ("Failed", DROPPED | {"dropped": 2}, NO_RING),
+                    ("Failed", DROPPED | {"stuck": 1}, NO_RING),
+                    ("Unsafe", DROPPED | {BOTH: 2}, NO_RING))
+    expect_verdicts(ROW(), ("Failed", DROPPED, NO_RING))
+
+
+def told_late():
+    events = [*harms.parse(1, "0 quorum 1 4 1 2\n7 quorum 1 8 1\n"),
+              *harms.parse(2, "0 quorum 1 4 1 2\n11 quorum 1 12 2\n15 quorum 1 16 2\n")]
+    late = {harms.TOLD_LATE: harms.told_late(events, 1)}
+    expect_equal("the delay", late[harms.TOLD_LATE], 4)
+    expect_verdicts(ROW(), ("ok", {BOTH: 19}, {BOTH: 15} | late),
+                    ("Unsafe", {BOTH: 21}, {BOTH: 15} | late),
+                    ("Unsafe", {BOTH: 19} | late, {BOTH: 15}), ("Unsafe", {BOTH: 3}, late))
+
+
+def by_chance():
+    twice = {"ran twice": 1}
+    expect_verdicts(ROW(by_chance=("rebooted", "ran twice")),
+                    ("ok", DROPPED | twice, DROPPED), ("Unsafe", twice, DROPPED),
+                    ("Unsafe", DROPPED | twice, {}), ("Failed", DROPPED | {"rebooted": 2}, DROPPED))
+    expect_verdicts(ROW(), ("Unsafe", DROPPED | twice, DROPPED))
+
+
+def repeats():
+    """A play is its figures, or the exit status of its copy."""
+    def verdicts(**plays):
+        def launch(daemon, _logs):
+            play = plays[daemon].pop(0)
+            status = play if isinstance(play, int) else 0
+            return subprocess.CompletedProcess([], status, json.dumps(play), ""), ([], [])
+
+        with tempfile.TemporaryDirectory() as tmp, concurrent.futures.ThreadPoolExecutor(1) as pool:
+            count = len(plays["Corosync"])
+            judge = rows.Plays(ROW(), f"{tmp}/row", launch, pool, pool).judge
+            return [outcome(judge) for _ in range(count)], plays["Coronet"]
+
+    for theirs, first in ((rows.EXIT_VOID, "Void"), (1, "Failed")):
+        expect_equal("Coronet gets no second try when the reference has no figures",
+                     verdicts(Coronet=[DROPPED, {}], Corosync=[theirs, {}]),
+                     ([first, "Failed"], [{}]))
+    expect_equal("both are played again after a comparison",
+                 verdicts(Coronet=[DROPPED, {}], Corosync=[{}, {}]), (["Failed", "ok"], []))
+    for ours, wanted in ((1, "Failed"), (rows.EXIT_UNSAFE, "Unsafe"), ({"ran twice": 1}, "Unsafe")):
+        expect_equal(f"{ours} beside a void play",
+                     verdicts(Coronet=[ours], Corosync=[rows.EXIT_VOID]), ([wanted], []))
+
+
+def crashes():
+    """Only a crash in Corosync's own play is void."""
+    with tempfile.NamedTemporaryFile() as log:
+        for is_corosync, status, wanted in ((True, -signal.SIGABRT, "Void"), (True, 1, "ok"),
+                                            (False, -signal.SIGABRT, "Unsafe"), (False, None, "ok")):
+            daemon = types.SimpleNamespace(poll=lambda status=status: status)
+            hosts = types.SimpleNamespace(running={1}, is_corosync=is_corosync,
+                                          newest=collections.defaultdict(lambda d=daemon: d),
+                                          output=lambda *_: pathlib.Path(log.name))
+            expect_equal(f"the status {status}",
+                         outcome(functools.partial(Hosts.check_daemons, hosts)), wanted)
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", help="parts whose names contain this text")
+    checks.run_parts([(part.__name__, part)
+                      for part in (no_ring, told_late, by_chance, repeats, crashes)],
+                     parser.parse_known_args()[0].only)

@@ -4,6 +4,7 @@ a kill and a port that goes down, and beside nodes of older releases."""
 
 import glob
 import os
+import re
 import signal
 import sys
 import time
@@ -11,13 +12,15 @@ import time
 import durable_book
 from guest_ring import NODES, PATIENCE
 from rdma_ring import Patient, ended_well
-from vmtest import Failed
+from vmtest import Failed, checks
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat"))
 
 import release  # noqa: E402
 
 WRITE = 256 * 1024
+# The slow link's rate [Mbit/s], and the share of it below which a sender has not filled it.
+SLOW_MBIT, FILLED_SHARE = 16, 0.9
 CLEAR, CBC, GCM = "clear", "cbc", "gcm"
 
 
@@ -86,7 +89,13 @@ def flood(r):
     """A member of node 1 offers far more than the link carries, without a stream's window. A peer
     that falls a whole queue behind the other loses datagrams, so that it holds up nobody. The other
     must get them all, and none may be missing that was not counted: by the sender, or by the peer
-    if it has waited in the connection until its AES-GCM key was withdrawn."""
+    if it has waited in the connection until its AES-GCM key was withdrawn.
+
+    A slow host's guest may encrypt less than the link carries. The play is then void."""
+    def link_bytes():
+        said = r.g.run("tc -s qdisc show dev e0".split()).text
+        return int(re.search(r"Sent (\d+) bytes", said)[1])
+
     def got():
         return [int(m.ask("status", r" wrong=0 .* d1=(\d+) ")[1]) for m in members[1:]]
 
@@ -97,18 +106,22 @@ def flood(r):
     members = [durable_book.Program(r, i, argv) for i in NODES]
     members[0].ask("status", f"members={len(NODES)} ", repeat=True)
     waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
-    before = dropped()
+    before, bytes_before, begin = dropped(), link_bytes(), time.monotonic()
     members[0].ask("direct 200 0", "members=")
     while max(counts := got()) != 200 or sum(counts) + dropped() - before < 400:
         r.expect(time.monotonic() < deadline, f"the peers have got {counts} of 200 datagrams, "
                                               f"and {dropped() - before} were dropped")
-    r.expect(r.counter(1, "core.direct_tx_waits") > waits, "the link was never full")
+    mbit = (link_bytes() - bytes_before) * 8e-6 / (time.monotonic() - begin)
+    has_waited = r.counter(1, "core.direct_tx_waits") > waits
+    if not has_waited and dropped() == before and mbit < FILLED_SHARE * SLOW_MBIT:
+        raise checks.Void(f"the guest is too slow: it has sent {mbit:.1f} of {SLOW_MBIT} Mbit/s")
+    r.expect(has_waited, "the link was never full")
     durable_book.kill_all(members)
 
 
 def slow_link(r, writer):
     before = r.sequence(), r.total("core.direct_tx_dropped")
-    r.g.run("tc qdisc add dev e0 root tbf rate 16mbit burst 20kb limit 4mb".split())
+    r.g.run(f"tc qdisc add dev e0 root tbf rate {SLOW_MBIT}mbit burst 20kb limit 4mb".split())
     try:
         r.expect(write(writer, 4)[1] == 0, "writes have failed behind the slow link")
         r.expect(r.total("core.direct_tx_dropped") == before[1], "a sender has dropped datagrams")

@@ -89,6 +89,19 @@ def expect_kept(what, got, wanted):
     expect_safe(got == wanted, lambda: f"{what}: {got!r:.600}, expected {wanted!r:.600}")
 
 
+def outcome(function):
+    """For a test that plants a fault: how function() ends, as `ok`, `Void`, `Failed` or `Unsafe`.
+    What it has met does not count against the running part."""
+    n_unsafe = Unsafe.count
+    try:
+        function()
+    except (Failed, Void) as error:
+        return "Unsafe" if Unsafe.count != n_unsafe else type(error).__name__
+    finally:
+        Unsafe.count = n_unsafe
+    return "ok"
+
+
 def subject_is_a_pause(why):
     """Declares that the running part is about pauses or silences as short as an injected stall.
     None is injected from here to its end, and the report names the part with this reason."""

@@ -7,12 +7,13 @@ need the host to themselves, and the permission for real-time priority. If they 
 while they keep one or two CPUs busy, the host is too slow for them, and the play is void.
 """
 
+import functools
 import os
 import re
 
 import many_nodes
 import vsrun
-from checks import Failed, Void
+from checks import Failed, Void, expect, expect_equal, outcome
 
 # CPUs that are busy for this share of the wait for a ring cannot keep up with the daemons.
 BUSY_SHARE = 0.95
@@ -51,9 +52,22 @@ def unless_too_slow(part, measure=busy_seconds):
         raise
 
 
+def planted_failures(_args):
+    """A slow host excuses nothing but the lack of a first ring."""
+    no_ring, full = "no first ring: node 1: ring is None", many_nodes.PATIENCE_S
+    for text, busy, wanted in ((no_ring, [full, full], "Void"), (no_ring, [full, 5], "Failed"),
+                               (no_ring, [full] * 4, "Failed"),
+                               ("no first ring: node 1: its daemon has ended", [full], "Failed"),
+                               ("the ring has changed", [full, full], "Failed")):
+        play = functools.partial(unless_too_slow, functools.partial(expect, False, text),
+                                 [busy, [0] * len(busy)].pop)
+        expect_equal(f"`{text}` with CPUs that were busy for {busy} s", outcome(play), wanted)
+    expect_equal("the measured CPUs", len(busy_seconds()), len(os.sched_getaffinity(0)))
+
+
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [("one ring", one_ring)]
+    parts = [("planted failures", planted_failures), ("one ring", one_ring)]
     if args.full and not vsrun.sanitized(args.build):
         parts.append(("128 nodes",
                       lambda a: unless_too_slow(lambda: one_ring(a, 128, 600, realtime=True))))

@@ -21,26 +21,13 @@ import checks
 import harms
 import rows
 import voids
-from checks import expect_equal
+from checks import expect_equal, outcome
 from hosts import Hosts
 
 ROW = functools.partial(rows.Row, "a row", None)
 DROPPED = {"split": 1, "dropped": 1, "told no quorum": 1}
 NO_RING = {"no service": 1}
 BOTH = "two quorums [s]"
-
-
-def outcome(function):
-    """The name of the exception that a function raises, or `ok`. It is planted, so it does not
-    count against the part that plants it."""
-    n_unsafe = checks.Unsafe.count
-    try:
-        function()
-    except (checks.Failed, checks.Void) as error:
-        return "Unsafe" if checks.Unsafe.count != n_unsafe else type(error).__name__
-    finally:
-        checks.Unsafe.count = n_unsafe
-    return "ok"
 
 
 def expect_verdicts(row, *cases):
@@ -103,8 +90,9 @@ def repeats():
 def crashes():
     """Only a crash in Corosync's own play is void."""
     with tempfile.NamedTemporaryFile() as log:
-        for is_corosync, status, wanted in ((True, -signal.SIGABRT, "Void"), (True, 1, "ok"),
-                                            (False, -signal.SIGABRT, "Unsafe"), (False, None, "ok")):
+        for is_corosync, status, wanted in (
+                (True, -signal.SIGABRT, "Void"), (True, 1, "ok"),
+                (False, -signal.SIGABRT, "Unsafe"), (False, None, "ok")):
             daemon = types.SimpleNamespace(poll=lambda status=status: status)
             hosts = types.SimpleNamespace(running={1}, is_corosync=is_corosync,
                                           newest=collections.defaultdict(lambda d=daemon: d),

@@ -16,7 +16,7 @@ from pathlib import Path
 import harness
 import netns
 import vsrun
-from checks import NotRun, Void, expect, expect_equal
+from checks import NotRun, Void, expect, expect_equal, outcome
 from clusterconf import Knet
 from hugepages import reserved
 
@@ -79,11 +79,9 @@ def wait_for_compaction():
 
 def expect_no_faults(found, moved):
     """moved: pages that the kernel has moved meanwhile. Each can cost a fault that says nothing
-    about the node, so the play is void, and the next begins after the compaction. A fault that a
-    node always takes then shows again."""
+    about the node, so the play is void. A fault that a node always takes shows in the next."""
     expect_equal("loads", len(found), 10)
     if 0 < sum(found.values()) <= min(moved, EXCUSED_MAX):
-        wait_for_compaction()
         raise Void(f"the kernel has moved {moved} pages, beside the faults {not_zero(found)}")
     expect_equal(f"page faults, while the kernel moved {moved} pages", not_zero(found), {})
 
@@ -107,8 +105,21 @@ def no_faults(args, embedded, kind=netns.Coronet, transport="udpu", hugepages="n
                            extra=f"ipc {{\n\thugepages: {hugepages}\n}}\n") as cluster:
             found = counts(cluster, program, embedded)
         moved = pages_moved() - before
-    expect_no_faults(found, moved)
+    try:
+        expect_no_faults(found, moved)
+    except Void:
+        wait_for_compaction()
+        raise
     return "none in five loads on both nodes"
+
+
+def planted_faults(_args):
+    """A compaction excuses no more faults than it has moved pages, and never hundreds."""
+    for faults, moved, wanted in ((0, 50, "ok"), (30, 50, "Void"), (1, 0, "Failed"),
+                                  (51, 50, "Failed"), (300, 5000, "Failed")):
+        found = dict(enumerate([faults] + [0] * 9))
+        expect_equal(f"{faults} faults beside {moved} moved pages",
+                     outcome(partial(expect_no_faults, found, moved)), wanted)
 
 
 def resident_clients(cluster):
@@ -237,7 +248,8 @@ def main():
     parts = {f"{'embedded' if embedded else 'daemon'}, {name}":
              partial(no_faults, embedded=embedded, **form)
              for name, form in forms.items() for embedded in (False, True)}
-    parts |= {"budget": budget, "killed clients": killed_clients, "reservations": reservations,
+    parts |= {"planted faults": planted_faults,
+              "budget": budget, "killed clients": killed_clients, "reservations": reservations,
               "limit at the start": partial(limited, mib=64, whose="the node"),
               "limit for clients": partial(limited, mib=640, whose="further clients")}
     if vsrun.sanitized(args.build):  # its own memory takes page faults

@@ -114,7 +114,7 @@ def frames(args):
     with netns.Cluster({1: netns.Coronet.of_build(args.build)}) as c:
         expect(not advice(), advice)
         c.nodes[1].ip(*"link set eth0 mtu 9000".split())
-        expect(re.match("ok .* of 1500, .* takes 9000.*`totem.netmtu: 8972`", advice()), advice)
+        expect(re.match("note .* of 1500, .* takes 9000.*`totem.netmtu: 8972`", advice()), advice)
         expect(not advice("--mtu", "9000"), "there is advice for the longest frames")
         c.nodes[1].ip(*"route add 10.77.0.3 dev eth0 mtu 1500".split())
         expect(not advice(), "one path is narrow")

@@ -149,7 +149,8 @@ def same_stalls():
         raise checks.Failed("late")
 
     with mock.patch.object(checks, "host_stalls") as stalls, mock.patch("os.getpid", lambda: 1), \
-            mock.patch.dict("os.environ", {"SEED": "7"}), contextlib.suppress(SystemExit):
+            mock.patch.dict("os.environ", {"SEED": "7"}), contextlib.suppress(SystemExit), \
+            contextlib.redirect_stdout(io.StringIO()):
         stalls.VARIABLE, stalls.Injector.return_value.since.return_value = "SEED", [0.6]
         checks.run_parts([("a", part)])
     seeds = [call.args[0] for call in stalls.Injector.call_args_list]

@@ -21,13 +21,13 @@ import shutil
 import subprocess
 import sys
 import threading
-import time
 
 import harness
 import checks
 import harms
 import host_stalls
 import isolate
+import pace
 import vsrun
 from hosts import Hosts
 
@@ -37,8 +37,6 @@ import release  # noqa: E402
 
 # In the environment of a copy: "Coronet" or the row's reference, a space, and the row's name.
 PLAY = "CORONET_PARITY_PLAY"
-# Between two starts, which take most of a play's CPU time [s].
-STAGGER = 0.7
 # Of a copy that has met something Unsafe, and of one whose play is void.
 EXIT_UNSAFE, EXIT_VOID = 3, 4
 TWICE = "the resource ran on two hosts at once"
@@ -138,7 +136,7 @@ def _play(args, row, daemon):
 
 def _launch(args, row, gate, daemon, logs):
     with gate:
-        time.sleep(STAGGER)
+        pace.wait_for_cpus()
     env = {name: value for name, value in os.environ.items() if name != isolate.MARK}
     done = subprocess.run([sys.executable, sys.argv[0], "--build", args.build, "--keep", logs,
                            *["--full"] * args.full],
@@ -237,7 +235,7 @@ class Plays:
 def run(args, table, at_once, programs=(), parts=()):
     """Runs the rows that the arguments select, and exits.
 
-    at_once: how many plays. programs: what they need. parts: further [(name, function)]."""
+    at_once: how many plays at most. programs: what they need. parts: further [(name, function)]."""
     vsrun.need_corosync()
     if missing := [program for program in programs if not shutil.which(program)]:
         print(f"not installed: {', '.join(missing)}")

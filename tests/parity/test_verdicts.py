@@ -19,8 +19,10 @@ import types
 import harness  # noqa: F401
 import checks
 import harms
+import pace
 import rows
 import voids
+import vsrun
 from checks import expect_equal, outcome
 from hosts import Hosts
 
@@ -101,9 +103,21 @@ def crashes():
                          outcome(functools.partial(Hosts.check_daemons, hosts)), wanted)
 
 
+def paced():
+    """No play begins while those that run wait for a CPU."""
+    counts = [0, 99, 0, 0, 99] + [0] * (pace.SAMPLES + 1)
+    pace.wait_for_cpus(lambda: counts.pop(0), 0)
+    expect_equal("the samples that are left", counts, [0])
+    with subprocess.Popen(["sh", "-c", "while :; do :; done"]) as spinner:
+        try:
+            vsrun.wait_for(pace.runnable, 60, "a process that spins is not counted")
+        finally:
+            spinner.kill()
+
+
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", help="parts whose names contain this text")
     checks.run_parts([(part.__name__, part)
-                      for part in (no_ring, told_late, by_chance, repeats, crashes)],
+                      for part in (no_ring, told_late, by_chance, repeats, crashes, paced)],
                      parser.parse_known_args()[0].only)

@@ -18,6 +18,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -263,6 +264,9 @@ def run(args, table, at_once, programs=(), parts=()):
         named.append((row.name, Plays(row, logs, launch, pool, further).judge))
     try:
         checks.run_parts(named, args.only)
+    except KeyboardInterrupt:
+        # The plays end with this PID namespace. An ordinary exit would wait for each of them.
+        os._exit(128 + signal.SIGINT)
     finally:
         for executor in (pool, further):
             executor.shutdown(wait=False, cancel_futures=True)

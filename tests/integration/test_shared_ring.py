@@ -15,27 +15,35 @@ from checks import expect, expect_equal, expect_safe
 
 FLOOD = ("--rate", 400, "--min", 60000, "--max", 70000)
 SHORT = ("--random", "--rate", 100, "--max", 500)
+KNET = netns.Knet(1, "openssl")
+# Bounds of what the ports drop with congestion control, and without it [%]. Typical are 0.1 and 14,
+# but a busy host spoils some round trips, and slows the bursts that overflow a port.
+CONTROLLED_MAX, UNCONTROLLED_MIN = 3, 5
 
 
 def congestion_limit(run, node):
     return json.loads(hot_ring.status(run, node, "--json"))["congestion_limit"]
 
 
+def dropped_percent(args, run, queues):
+    """Starts a flood beside short messages, and measures what the ports drop once it flows."""
+    for node in run.nodes:
+        run.client(node, *SHORT)
+    run.client(1, *FLOOD)
+    hot_ring.grows(run, "srp.mcast_tx", 5000)
+    before = queues.counts()
+    hot_ring.grows(run, "srp.mcast_tx", 100000 if args.full else 10000)
+    return (queues.counts() - before).dropped_percent
+
+
 def shallow_buffers(args):
     """Few packets are dropped, and short messages pass the long ones, also through a crash."""
-    with vsrun.Run(args.build, 3, seed=args.seed, transport=netns.Knet(1, "openssl")) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed, transport=KNET) as run:
         run.up()
         ring = run.wait()
         with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS) as queues:
-            for node in run.nodes:
-                run.client(node, *SHORT)
-            run.client(1, *FLOOD)
-            hot_ring.grows(run, "srp.mcast_tx", 5000)
-            before = queues.counts()
-            hot_ring.grows(run, "srp.mcast_tx", 100000 if args.full else 10000)
-            # A busy host spoils some round trips. Without congestion control 10 % and more is lost.
-            dropped = (queues.counts() - before).dropped_percent
-            expect(dropped < 3, f"{dropped:.1f} % of the packets were dropped")
+            dropped = dropped_percent(args, run, queues)
+            expect(dropped < CONTROLLED_MAX, f"{dropped:.1f} % of the packets were dropped")
             # Beside short messages a hot ring allows a flood a shorter queue, under another name.
             limits = ("sharing" if args.hot else "delay", "loss")
             vsrun.wait_for(lambda: congestion_limit(run, 1) in limits, 30,
@@ -85,16 +93,19 @@ def ordered_by_a_call(args):
 
 
 def turned_off(args):
-    with vsrun.Run(args.build, 2, {"congestion_control": "no"}, seed=args.seed) as run:
+    """The ring, the ports and the load of shallow_buffers() lose much without congestion control,
+    which shows that the little loss there is its merit."""
+    with vsrun.Run(args.build, 3, {"congestion_control": "no"}, seed=args.seed,
+                   transport=KNET) as run:
         run.up()
         run.wait()
-        with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS):
+        with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS) as queues:
             delivery_order(run, 4, "pause")
+            dropped = dropped_percent(args, run, queues)
+            expect(dropped >= UNCONTROLLED_MIN, f"only {dropped:.1f} % of the packets were dropped")
         expect_equal("interleaved frames", run.fresh_figures(1)["srp.mcast_interleaved"], 0)
-        hot_ring.send(run, *run.nodes)
-        hot_ring.grows(run, "srp.mcast_tx", 80)
         expect_equal("the limit", congestion_limit(run, 1), "off")
-        return hot_ring.end(run)
+        return f"{dropped:.2f} % dropped; {hot_ring.end(run)}"
 
 
 if __name__ == "__main__":

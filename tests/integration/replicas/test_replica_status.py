@@ -91,7 +91,8 @@ def ok_to_stop(args):
         waiter = run.cluster.popen(4, [served.program(args.build), "ok-to-stop", "--wait", "1"],
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         said = vsrun.read_until(waiter, "copies")
-        expect(said.startswith("Waiting: ") and waiter.poll() is None, said)
+        expect("asks about node 1" in said and "\nWaiting: " in said and waiter.poll() is None,
+               said)
         members[3].process.send_signal(signal.SIGCONT)
         expect_equal("once the replica is back", waiter.wait(60), 0)
 

@@ -130,12 +130,19 @@ def tables():
 
 
 def schedule():
-    """The scheduled workflow names every suite that its runner can install, and no other."""
-    with open(os.path.join(builds.ROOT, ".github/workflows/scheduled.yml"), encoding="utf-8") as f:
-        text = f.read()
-    named = {*" ".join(re.findall(r"(?m)^ {10}- (.*)", text)).split(),
-             *re.findall(r"--suite (\w+)", text), "el9"}
-    return [f"scheduled.yml and the runner disagree on {s}" for s in named ^ set(suites.SUITES)]
+    """The jobs of ci.yml together have the suites of the tiers default and ci, and no other. Those
+    of scheduled.yml have every suite that its runner can install."""
+    in_ci = {name for name, suite in suites.SUITES.items() if suite.tier != "full"}
+    problems = []
+    for workflow, wanted in (("ci.yml", in_ci), ("scheduled.yml", set(suites.SUITES) - {"el9"})):
+        text = pathlib.Path(builds.ROOT, ".github/workflows", workflow).read_text(encoding="utf-8")
+        named = {*" ".join(re.findall(r"(?m)^ {10}- (.*)", text)).split(),
+                 *re.findall(r"--suite (\w+)", text)}
+        problems += [f"no job of {workflow} runs the suite {s}; add it to one"
+                     for s in sorted(wanted - named)]
+        problems += [f"{workflow} names {s}, which is no suite of its tiers; remove it"
+                     for s in sorted(named - wanted)]
+    return problems
 
 
 FAILING_SCRIPT = """

@@ -17,9 +17,9 @@ import tree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # In the order in which one job starts them, unless they share the pool.
-SCRIPTS = {"replicas": "integration/replicas/test_a.py", "vm": "vm/test_b.py",
-           "dpdk": "integration/dpdk/test_c.py", "system": "integration/system/test_hugepages.py",
-           "parity": "parity/test_d.py"}
+SCRIPTS = {"parity": "parity/test_d.py", "replicas": "integration/replicas/test_a.py",
+           "vm": "vm/test_b.py", "dpdk": "integration/dpdk/test_c.py",
+           "system": "integration/system/test_hugepages.py"}
 # Notes its start, and then does what the test has put into out/NAME.
 STAND_IN = """echo "{0} $(cat out/nr_hugepages)" >>out/started
 [ ! -e out/{0} ] || . out/{0}"""
@@ -98,12 +98,15 @@ def expect(got, wanted, text):
 
 
 def whole(clone):
-    """A guest and a script that runs alone come before the next stage. Only the first pool has
-    hugepages."""
+    """Parity comes first, and a guest before the next stage. Only the replicas' pool has
+    hugepages. Names select suites."""
     status, text, started = clone.run(".ci/run")
-    expect((status, text.splitlines()[-1], started[3:]),
-           (0, "8 passed, 0 failed", ["vm", "dpdk", "system", "parity"]), text)
-    expect([clone.pages[suite] for suite in SCRIPTS], ["1024", "7", "7", "7", "7"], text)
+    expect((status, text.splitlines()[-1], started[0], started[4:]),
+           (0, "8 passed, 0 failed", "parity", ["vm", "dpdk", "system"]), text)
+    expect([clone.pages[suite] for suite in SCRIPTS], ["7", "1024", "7", "7", "7"], text)
+    status, text, started = clone.run(".ci/run dpdk parity")
+    expect((status, text.splitlines()[-1], started),
+           (0, "3 passed, 0 failed", ["parity", "dpdk"]), text)
 
 
 def totals(clone):
@@ -120,16 +123,21 @@ def totals(clone):
 
 
 def deadline(clone):
-    """After 75 minutes nothing begins, and the command that the report gives runs the rest."""
+    """After 75 minutes nothing begins. That fails CI, but not a run whose user has asked for the
+    deadline. The command that the report gives runs the rest."""
     status, text, started = clone.run(".ci/run", vm="echo 4380 >out/late")
-    expect((status, started[-1]), (0, "parity"), text)
-    status, text, started = clone.run(".ci/run", dpdk="echo 4501 >out/late")
+    expect((status, started[-1]), (0, "system"), text)
+    status, text, started = clone.run(".ci/run", vm="echo 4501 >out/late")
     expect((status, text.splitlines()[-1], started[-1], re.findall(r"LEFT OUT (\w+)", text)),
-           (0, "6 passed, 0 failed", "dpdk", ["system", "parity"]), text)
+           (1, "6 passed, 2 failed", "vm", ["dpdk", "system"]), text)
+    status, text, _ = clone.run(".ci/run vm dpdk", vm="echo 4501 >out/late")
+    expect((status, text.splitlines()[-1]), (1, "2 passed, 1 failed"), text)
+    status, text, _ = clone.run("CI= tests/run --ci --deadline '+1 hour'", vm="echo 4501 >out/late")
+    expect((status, text.splitlines()[-1]), (0, "6 passed, 0 failed"), text)
     status, text, started = clone.run(text.splitlines()[-2])
-    expect((status, started), (0, ["system", "parity"]), text)
-    status, text, _ = clone.run(".ci/run", dpdk="echo 4501 >out/late; exit 1")
-    expect((status, text.splitlines()[-1]), (1, "5 passed, 1 failed"), text)
+    expect((status, started), (0, ["dpdk", "system"]), text)
+    status, text, _ = clone.run(".ci/run", vm="echo 4501 >out/late; exit 1")
+    expect((status, text.splitlines()[-1]), (1, "5 passed, 3 failed"), text)
     status, text, started = clone.run(f"tests/run --ci --deadline @{time.time():.0f}", late="9")
     expect((status, started, "building" in text), (1, [], False), text)
 
@@ -151,7 +159,7 @@ def long_forms(clone):
     expect((status, started[-1]), (130, "dpdk"), text)
     status, text, started = clone.run(resume, system="exit 77")
     expect((status, started, re.findall("FAILED EARLIER.*: (.*)", text)),
-           (1, ["two", "dpdk", "system", "parity"], ["sim/gcc/sim/two"]), text)
+           (1, ["two", "dpdk", "system"], ["sim/gcc/sim/two"]), text)
     for wanted in (["system"], []):
         status, text, started = clone.run(resume)
         expect((status, started), (0, wanted), text)
@@ -167,7 +175,7 @@ def long_forms(clone):
     started = clone.run(resume, dpdk="touch edited")[2]
     expect(len(started), 7, "neither another commit nor a short form counts")
     (clone.root / "edited").unlink()
-    expect(clone.run(resume)[2], ["dpdk", "system", "parity"], "nor does an edited tree")
+    expect(clone.run(resume)[2], ["dpdk", "system"], "nor does an edited tree")
 
 
 def main():

@@ -3,8 +3,8 @@
 report. docs/internals/testing.md describes the suites and how to add a test.
 
 The exit status is 0 if nothing failed. With --full, or with CI=true in the environment, a check
-that could not run also makes it 1. One that --deadline leaves out neither passes nor fails, nor
-does one with only the failures that tests/known_failures.txt lists.
+that could not run also makes it 1. With CI=true, so does one that --deadline leaves out. One with
+only the failures that tests/known_failures.txt lists neither passes nor fails.
 """
 
 import argparse
@@ -21,7 +21,7 @@ import history
 import quick
 import suites
 from builds import IS_CI, ROOT
-from report import FAILED, KNOWN, NOT_RUN, PASSED, PASSED_BEFORE, Report, Result
+from report import FAILED, KNOWN, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Report, Result
 from session import Session
 
 OTHER_TIERS = ("tests/run is the default tier, --quick less, --ci all that CI runs, --full the "
@@ -128,8 +128,8 @@ def write_rest(args, report, earlier):
         for check in earlier.failures():
             report.write(f"FAILED EARLIER on this commit: {check}")
     if left := report.left_out():
-        report.write("The deadline has left checks out. They count as neither passed nor failed. "
-                     "Run them with:")
+        report.write("The deadline has left checks out. They count as "
+                     f"{'not run' if IS_CI else 'neither passed nor failed'}. Run them with:")
         report.write("    ./tests/run" + " --full" * args.full
                      + " --resume" * bool(earlier and earlier.commit)
                      + "".join(f" --suite {name}" for name in suites.SUITES if name in left))
@@ -160,6 +160,8 @@ def run(args, title, selected, missing, report):
     report.write(f"This run: {title}. {OTHER_TIERS}")
     write_rest(args, report, earlier)
     passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
+    if IS_CI:
+        not_run += report.count(LEFT_OUT)
     strict = args.full or IS_CI
     if n_known := report.count(KNOWN):
         report.write(f"Checks with known failures, which count as neither: {n_known}")

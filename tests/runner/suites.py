@@ -295,10 +295,21 @@ class Suite:
 
 CLUSTER = ("cluster",)
 
-# The suites in the order of their value, so that a deadline leaves out the least valuable. Guests,
+# The stages in the order of their value, so that a deadline leaves out the least valuable. Guests,
 # and scripts that need the machine to themselves, run at the end of their stage. In a single stage
 # they would be the first to be left out.
+#
+# Load changes the plays that parity compares. So its stage has only a few suites that use the CPU
+# time that it leaves, and no spare check of an earlier stage is still running.
 STAGES = ((
+    Suite("parity", "ci", "a fault harms clients, Pacemaker and sbd no more than on Corosync",
+          (*CLUSTER, "parity")),
+    Suite("quickstart", "ci", "./quickstart as an ordinary user; with --full also as root",
+          ("disk", "dpdk", "python"), packages_full=("rdma",)),
+    Suite("monitoring", "ci", "Prometheus scrapes `coronet serve`; linters on its page",
+          (*CLUSTER, "monitoring"), run_monitoring),
+    Suite("headers", "ci", "each header compiles alone", (), deferred("headers")),
+), (
     Suite("lint", "default", "rules of the source tree", ("lint",),
           meson_suite("lint")),
     Suite("unit", "default", "one unit at a time, against fakes", (), meson_suite("unit")),
@@ -342,14 +353,6 @@ STAGES = ((
     Suite("diagnosis", "ci", "findings and the manual's procedures, over udpu and knet", CLUSTER),
     Suite("hot", "ci", "hot rings through faults, and under the suites diagnosis and faults",
           CLUSTER, run_hot),
-), (
-    Suite("parity", "ci", "a fault harms clients, Pacemaker and sbd no more than on Corosync",
-          (*CLUSTER, "parity")),
-    Suite("quickstart", "ci", "./quickstart as an ordinary user; with --full also as root",
-          ("disk", "dpdk", "python"), packages_full=("rdma",)),
-    Suite("monitoring", "ci", "Prometheus scrapes `coronet serve`; linters on its page",
-          (*CLUSTER, "monitoring"), run_monitoring),
-    Suite("headers", "ci", "each header compiles alone", (), deferred("headers")),
 ), (
     Suite("seeds", "full", "every simulator on seeds that the date chooses"),
     Suite("gfs2", "full", "a fault harms GFS2 no more than on Corosync; in User-mode Linux",

@@ -24,6 +24,8 @@ SCRIPTS = {"parity": "parity/test_d.py", "replicas": "integration/replicas/test_
 STAND_IN = """echo "{0} $(cat out/nr_hugepages)" >>out/started
 [ ! -e out/{0} ] || . out/{0}"""
 INTERRUPT = "until grep -q two out/started; do sleep 0.1; done; sleep 1; kill $PPID; sleep 60"
+KNOWN_ROW = "[parity/test_d.py: row]\nfails: late\nharm: a pause\n"
+ROW_FAILS = "echo 'again:  row: {}'; echo 'ran 1 parts'; exit 1"
 MESON = r"""case $1 in
 setup) mkdir -p "$2/meson-info" "$2/meson-logs"
     echo '[{"name": "one", "suite": ["sim"]}, {"name": "two", "suite": ["sim"]}]' \
@@ -178,10 +180,36 @@ def long_forms(clone):
     expect(clone.run(resume)[2], ["dpdk", "system"], "nor does an edited tree")
 
 
+def known_failures(clone):
+    """A piece with only known failures is done, but never shown as a pass. One with another failure
+    runs again, and so does the rest of a suite that was interrupted after such a piece."""
+    def listed():
+        return re.search(r"(?m)^parity +ci +(?:\w{8} )?(\w+)",
+                         clone.run("tests/run --full --list")[1])[1]
+
+    (clone.root / "tests/known_failures.txt").write_text(KNOWN_ROW)
+    shutil.copy(clone.root / "tests" / SCRIPTS["vm"], clone.root / "tests/parity/test_e.py")
+    clone.commit()
+    resume = "tests/run --full --resume --suite parity"
+    status, text, started = clone.run(resume, parity=ROW_FAILS.format("wrong"), vm="exit 1")
+    expect((status, sorted(started), listed()), (1, ["parity", "vm"], "never"), text)
+    interrupt = ("until grep -q 'test_d.py.known' out/long-forms.txt; do sleep 0.1; done; "
+                 "kill $PPID; sleep 60")
+    status, text, started = clone.run(resume, parity=ROW_FAILS.format("late"), vm=interrupt)
+    expect((status, sorted(started), listed()), (130, ["parity", "vm"], "never"), text)
+    for wanted, n_passed in ((["vm"], 2), ([], 0)):  # the build is a check too
+        status, text, started = clone.run(resume)
+        expect((status, started, text.splitlines()[-1], listed(),
+                re.findall(r"KNOWN FAILURE (\S+ \S+):", text)),
+               (0, wanted, f"{n_passed} passed, 0 failed", "known", ["parity/gcc test_d.py"]), text)
+    clone.run("tests/run --full --suite parity", parity=ROW_FAILS.format("wrong"))
+    expect((listed(), clone.run(resume)[2]), ("never", ["parity"]), "a new failure takes it back")
+
+
 def main():
     """Exit status 0 if each case ends as it should."""
     tree.need("git")
-    for case in (whole, totals, deadline, queue, long_forms):
+    for case in (whole, totals, deadline, queue, long_forms, known_failures):
         with tempfile.TemporaryDirectory() as folder:
             case(Clone(folder))
 

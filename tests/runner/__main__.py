@@ -51,13 +51,14 @@ def options():
     parser.add_argument("--full", action="store_true",
                         help="the long forms; of every suite, unless some are selected")
     parser.add_argument("--resume", action="store_true",
-                        help="with --full: skip what has already passed on this commit")
+                        help="with --full: skip what has already passed on this commit, or has "
+                        "only known failures")
     parser.add_argument("--deadline", type=moment, default=math.inf, metavar="TIME",
                         help="begin no build or check after this time: 17:30, or '+50 minutes'")
     parser.add_argument("--stalls", type=int, nargs="?", const=1, metavar="SEED",
                         help="stop a random daemon of each script for 0.6 s about every 2 s")
     parser.add_argument("--list", action="store_true",
-                        help="list the suites, with --full also where each last passed, and exit")
+                        help="list the suites, with --full also where each was last done, and exit")
     parser.add_argument("--no-install", action="store_true", help="do not install packages")
     parser.add_argument("--out", default=os.path.join(ROOT, "out"),
                         help="directory for builds and logs (default: out)")
@@ -91,8 +92,9 @@ def list_suites(args):
     """Prints them in their order."""
     earlier = history.History(args.out)
     for suite in suites.SUITES.values():
-        passed = f"{earlier.last_pass(suite.name) or 'never':<10.8}" if args.full else ""
-        print(f"{suite.name:<13}{suite.tier:<9}{passed}{suite.summary}")
+        commit, state = earlier.last_done(suite.name) or ("never", "")
+        done = f"{commit:<9.8}{state:<8}" if args.full else ""
+        print(f"{suite.name:<13}{suite.tier:<9}{done}{suite.summary}")
 
 
 def install_packages(selected, full):

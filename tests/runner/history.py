@@ -2,7 +2,8 @@
 """Remembers how each long form has ended on which commit, so that a later run can go on from there.
 
 The file has a line for each result: the commit, the suite, the check and its state, between tabs.
-A suite that has passed whole has a line with the check `all`.
+A check is done if it has passed, or has only known failures. The check `all` stands for a whole
+suite, which is done once all its checks are.
 """
 
 import os
@@ -10,10 +11,12 @@ import subprocess
 import threading
 
 from builds import ROOT
-from report import FAILED, PASSED
+from report import FAILED, KNOWN, PASSED
 
 FILE = "long-forms.txt"
 WHOLE = "all"
+DONE = (PASSED, KNOWN)
+UNFINISHED = "unfinished"
 
 
 def clean_commit(root=ROOT):
@@ -40,14 +43,15 @@ class History:
             self._rows = [row for row in rows if len(row) == 4]
         self._last = {row[:3]: row[3] for row in self._rows}
 
-    def has_passed(self, suite, check=WHOLE):
-        """Whether the last result on this commit, before this run, is a pass."""
-        return self._last.get((self.commit, suite, check)) == PASSED
+    def done(self, suite):
+        """{check: its state} of what a suite has done on this commit, before this run."""
+        return {row[2]: state for row, state in self._last.items()
+                if row[:2] == (self.commit, suite) and state in DONE}
 
-    def last_pass(self, suite):
-        """The commit on which the suite has last passed whole, or None."""
-        return next((row[0] for row in reversed(self._rows)
-                     if row[1:3] == (suite, WHOLE) and self._last[row[:3]] == PASSED), None)
+    def last_done(self, suite):
+        """(commit, state) with which the whole suite was last done, or None."""
+        return next(((row[0], self._last[row[:3]]) for row in reversed(self._rows)
+                     if row[1:3] == (suite, WHOLE) and self._last[row[:3]] in DONE), None)
 
     def failures(self):
         """The checks that have failed on this commit before this run. A later pass does not erase
@@ -57,11 +61,12 @@ class History:
 
     def record(self, suite, check, state):
         """Appends a result, unless the tree has changed: it would then say nothing of the commit.
-        A check that does not pass takes the pass of its suite back."""
+        After a check that does not pass, its suite is unfinished until it is recorded again."""
         with self._lock:
             if self.commit is None or clean_commit(self._root) != self.commit:
                 self.commit = None
                 return
             with open(self.path, "a", encoding="utf-8") as f:
-                for name in [check] if state == PASSED else [WHOLE, check]:
-                    print(self.commit, suite, name, state, sep="\t", file=f)
+                if state != PASSED and check != WHOLE:
+                    print(self.commit, suite, WHOLE, UNFINISHED, sep="\t", file=f)
+                print(self.commit, suite, check, state, sep="\t", file=f)

@@ -23,7 +23,7 @@ import builds
 import known
 from history import WHOLE
 from processes import NICE, NICE_SPARE, Processes
-from report import FAILED, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Result
+from report import FAILED, KNOWN, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Result
 
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
@@ -36,6 +36,7 @@ GRACE = 12 * 60
 MESON_TIMEOUT_FACTOR = 20
 # The long forms of these meson suites take hours together, so each test is a command of its own.
 ONE_BY_ONE = ("model", "sim", "fuzz", "libfuzzer")
+KNOWN_BEFORE = f"known failure: in an earlier run on this commit; {known.FILE} has its harm"
 SANITIZER_ENV = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
@@ -71,7 +72,7 @@ class Session:
     """The options and the state of one run.
 
     deadline: the time.time() from which no build or check begins. history: records the results.
-    resume: skip what has passed according to it."""
+    resume: skip what is done according to it."""
 
     def __init__(self, report, out, jobs, full, deadline=math.inf, history=None, resume=False):
         self.report, self.out, self.jobs, self.full = report, out, jobs, full
@@ -114,9 +115,21 @@ class Session:
         """Whether the deadline has come."""
         return time.time() >= self.deadline
 
-    def has_passed(self, suite, key=WHOLE):
-        """Whether a check, or the whole suite, need not run again."""
-        return self.resume and self.history.has_passed(suite, key)
+    def skip_if_done(self, suite, key=WHOLE):
+        """Whether a check, or the whole suite, need not run again. If so, this reports how it has
+        ended before, so that a known failure is in every report and never counts as a pass."""
+        done = self.history.done(suite) if self.resume else {}
+        if key not in done:
+            return False
+        if key == WHOLE and done[key] == KNOWN:
+            keys = [k for k, state in done.items() if state == KNOWN and k != WHOLE]
+        else:
+            keys = [key]
+        for each in keys:
+            build, _, name = each.partition("/") if each != WHOLE else ("none", "", WHOLE)
+            self.report.add(Result(suite, build, name, KNOWN, text=KNOWN_BEFORE)
+                            if done[each] == KNOWN else Result(suite, build, name, PASSED_BEFORE))
+        return True
 
     def _add(self, result, key):
         """Reports and records the result of a check. key: names the check within its suite. One
@@ -182,10 +195,8 @@ class Session:
             self.report.add(Result(suite, build.name, f"all of {meson_suite}", NOT_RUN,
                                    text="they are not built: libcmocka-dev is missing"))
             return
-        done = [n for n in names if self.has_passed(suite, f"{build.name}/{meson_suite}/{n}")]
-        for name in done:
-            self.report.add(Result(suite, build.name, name, PASSED_BEFORE))
-        names = [name for name in names if name not in done]
+        names = [name for name in names
+                 if not self.skip_if_done(suite, f"{build.name}/{meson_suite}/{name}")]
         long = self.full and long
         run = functools.partial(self._meson_tests, suite, build, meson_suite, long, variables)
         if long and meson_suite in ONE_BY_ONE:
@@ -246,9 +257,10 @@ class Session:
 
     def _check(self, suite, build, name, command, nice=0):
         key = f"{build.name}/{name}"
-        if (has_passed := self.has_passed(suite, key)) or self.is_late():
-            self.report.add(Result(suite, build.name, name,
-                                   PASSED_BEFORE if has_passed else LEFT_OUT))
+        if self.skip_if_done(suite, key):
+            return
+        if self.is_late():
+            self.report.add(Result(suite, build.name, name, LEFT_OUT))
             return
         self.report.write(f"  {suite}/{build.name}: {name} ...")
         started = time.monotonic()

@@ -14,7 +14,7 @@ import hugepages
 import scripts
 from builds import ASAN, CLANG, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
 from history import WHOLE
-from report import NOT_RUN, PASSED, PASSED_BEFORE, Result
+from report import KNOWN, NOT_RUN, PASSED, PASSED_BEFORE, Result
 from session import SANITIZER_ENV, When
 
 SYSTEMS = os.path.join(ROOT, "tests", "systems")
@@ -415,22 +415,19 @@ def run_stage(session, selected):
 
 
 def conclude(session, name):
-    """Records whether a suite has passed whole. A build that has failed belongs to no suite, so it
+    """Records whether a whole suite is done. A build that has failed belongs to no suite, so it
     counts against all."""
     results = session.report.results
     if all(r.suite != name for r in results):
         session.report.add(Result(name, "none", "all", NOT_RUN, text="the suite has no checks"))
-    if session.history and all(r.state in (PASSED, PASSED_BEFORE) for r in results
-                               if r.suite in (name, "build")):
-        session.history.record(name, WHOLE, PASSED)
+    states = {r.state for r in results if r.suite in (name, "build")}
+    if session.history and states <= {PASSED, PASSED_BEFORE, KNOWN}:
+        session.history.record(name, WHOLE, KNOWN if KNOWN in states else PASSED)
 
 
 def run(session, selected):
     """Runs these suites to their end, or until the deadline."""
-    for suite in selected:
-        if session.has_passed(suite.name):
-            session.report.add(Result(suite.name, "none", "all", PASSED_BEFORE))
-    due = [suite for suite in selected if not session.has_passed(suite.name)]
+    due = [suite for suite in selected if not session.skip_if_done(suite.name)]
     started = time.monotonic()
     for stage in STAGES:
         names = [suite.name for suite in stage]

@@ -5,7 +5,7 @@
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X11 properties of our
  * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P7 the
- * parked token, F1 to F4 failover. docs/internals/testing.md lists them all.
+ * parked token, F1 to F4 failover. tests/sim/README.md lists them all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
  */

@@ -25,18 +25,23 @@ STAND_IN = """echo "{0} $(cat out/nr_hugepages)" >>out/started
 [ ! -e out/{0} ] || . out/{0}"""
 INTERRUPT = "until grep -q two out/started; do sleep 0.1; done; sleep 1; kill $PPID; sleep 60"
 KNOWN_ROW = "[parity/test_d.py: row]\nfails: late\nharm: a pause\n"
+KNOWN_SEED = "[two: 7]\nfails: D1: late\nharm: a pause\n"
+SEED_FAILS = r"violated: D1: seed 7: late\nFAILED: 9 seeds, 1 failures\n"
 ROW_FAILS = "echo 'again:  row: {}'; echo 'ran 1 parts'; exit 1"
+# A test fails with the output in out/NAME. As in the real log, its command has a wrapper.
 MESON = r"""case $1 in
 setup) mkdir -p "$2/meson-info" "$2/meson-logs"
-    echo '[{"name": "one", "suite": ["sim"]}, {"name": "two", "suite": ["sim"]}]' \
+    echo '[{"name": "one", "suite": ["sim"], "cmd": ["sim/one"]},' \
+        '{"name": "two", "suite": ["sim"], "cmd": ["sim/two"]}]' \
         >"$2/meson-info/intro-tests.json";;
 test) log=$3/meson-logs/$6.json
     shift 12
     for name; do
         echo "$name 7" >>out/started
-        [ -e "out/$name" ] && result=FAIL || result=OK
-        echo "{\"name\": \"$name\", \"result\": \"$result\", \"duration\": 0," \
-            "\"command\": [\"$name\"], \"returncode\": 0}" >>"$log"
+        [ -e "out/$name" ] && result=FAIL status=1 || result=OK status=0
+        printf '{"name": "%s", "result": "%s", "duration": 0, "stdout": "%s", %s}\n' \
+            "$name" "$result" "$(cat "out/$name" 2>/dev/null)" \
+            "\"command\": [\"wrapper\", \"sim/$name\"], \"returncode\": $status" >>"$log"
     done;;
 esac"""
 # The real stages, with only the suites that have a stand-in. The clock jumps once out/late exists.
@@ -206,10 +211,22 @@ def known_failures(clone):
     expect((listed(), clone.run(resume)[2]), ("never", ["parity"]), "a new failure takes it back")
 
 
+def known_seed(clone):
+    """So is a simulator's sweep with only a known seed, although meson starts it in a wrapper."""
+    (clone.root / "tests/known_failures.txt").write_text(KNOWN_SEED)
+    clone.commit()
+    resume = "tests/run --full --resume --suite sim"
+    clone.run(resume, one="", two=SEED_FAILS)
+    for wanted in (["one"], []):
+        status, text, started = clone.run(resume)
+        expect((status, started, re.findall(r"KNOWN FAILURE (\S+ \S+):", text)),
+               (0, wanted, ["sim/gcc sim/two"]), text)
+
+
 def main():
     """Exit status 0 if each case ends as it should."""
     tree.need("git")
-    for case in (whole, totals, deadline, queue, long_forms, known_failures):
+    for case in (whole, totals, deadline, queue, long_forms, known_failures, known_seed):
         with tempfile.TemporaryDirectory() as folder:
             case(Clone(folder))
 

@@ -225,8 +225,11 @@ class Session:
         if os.path.exists(log):
             with open(log, encoding="utf-8", errors="replace") as f:
                 rows = [json.loads(line) for line in f if line.strip()]
+        # A row's own command begins with the wrapper of meson's test setup, and not the program.
+        commands = {test["name"]: test["cmd"] for test in builds.introspect(path, "tests")}
         for row in rows:
-            result = known.judge(self.known, _meson_result(suite, build, row), row["command"],
+            result = _meson_result(suite, build, row)
+            result = known.judge(self.known, result, commands.get(result.name, row["command"]),
                                  row["returncode"])
             self._add(result, f"{build.name}/{meson_suite}/{result.name}")
         if len(rows) < len(names):

@@ -2,6 +2,7 @@
 """Long durable writes on soft RoCE with a key: behind a slow link, with delayed multicast, through
 a kill and a port that goes down, and beside nodes of older releases."""
 
+import functools
 import glob
 import os
 import re
@@ -85,13 +86,26 @@ def write(writer, count, size=WRITE, window=2):
     return done, failed
 
 
+def expect_filled(expect, has_waited, n_dropped, mbit):
+    """A slow host's guest may encrypt less than the link carries. The play is then void."""
+    if not has_waited and n_dropped == 0 and mbit < FILLED_SHARE * SLOW_MBIT:
+        raise checks.Void(f"the guest is too slow: it has sent {mbit:.1f} of {SLOW_MBIT} Mbit/s")
+    expect(has_waited, "the link was never full")
+
+
+def planted_floods():
+    """A slow guest excuses no sender that drops instead of waiting."""
+    for wanted, *figures in (("ok", True, 0, 8), ("Void", False, 0, 8), ("Failed", False, 1, 8),
+                             ("Failed", False, 0, SLOW_MBIT)):
+        play = functools.partial(expect_filled, checks.expect, *figures)
+        checks.expect_equal(figures, checks.outcome(play), wanted)
+
+
 def flood(r):
     """A member of node 1 offers far more than the link carries, without a stream's window. A peer
     that falls a whole queue behind the other loses datagrams, so that it holds up nobody. The other
     must get them all, and none may be missing that was not counted: by the sender, or by the peer
-    if it has waited in the connection until its AES-GCM key was withdrawn.
-
-    A slow host's guest may encrypt less than the link carries. The play is then void."""
+    if it has waited in the connection until its AES-GCM key was withdrawn."""
     def link_bytes():
         said = r.g.run("tc -s qdisc show dev e0".split()).text
         return int(re.search(r"Sent (\d+) bytes", said)[1])
@@ -113,9 +127,7 @@ def flood(r):
                                               f"and {dropped() - before} were dropped")
     mbit = (link_bytes() - bytes_before) * 8e-6 / (time.monotonic() - begin)
     has_waited = r.counter(1, "core.direct_tx_waits") > waits
-    if not has_waited and dropped() == before and mbit < FILLED_SHARE * SLOW_MBIT:
-        raise checks.Void(f"the guest is too slow: it has sent {mbit:.1f} of {SLOW_MBIT} Mbit/s")
-    r.expect(has_waited, "the link was never full")
+    expect_filled(r.expect, has_waited, dropped() - before, mbit)
     durable_book.kill_all(members)
 
 
@@ -322,7 +334,7 @@ def parts(g, args):
     short = [("streams, a kill with AES-GCM", lambda: killed(g, args.build))]
     if not args.full:
         return short
-    return (short
+    return (short + [("streams, planted floods", planted_floods)]
             + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
                for cipher in (CBC, GCM)]
             + [("streams, filtered beside 0.5.0", lambda: filtered(g, args)),

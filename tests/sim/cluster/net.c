@@ -49,6 +49,7 @@ struct path {
 	uint32_t loss_ppm;
 	cn_ns loss_until;
 	cn_ns frames_lost_until;
+	cn_ns delay; /**< beyond the latency of all paths */
 };
 
 struct cn_net {
@@ -263,8 +264,9 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	const struct cn_sim_options *o = &n->sim->opt;
 	bool token = p->len > 3 && p->data[3] == CN_WIRE_TOKEN;
 	cn_sim_fn next = o->net_switch.port_mbit != 0 ? forward : arrive;
-	cn_ns delay = queued + o->latency + (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
 	const struct path *path = path_of(n, from, to);
+	cn_ns delay = queued + o->latency + path->delay +
+		      (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
 	struct packet *sent = p;
 	cn_ns leaves;
 
@@ -563,6 +565,11 @@ void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_
 {
 	path_of(n, from, to)->loss_ppm = ppm;
 	path_of(n, from, to)->loss_until = until;
+}
+
+void cn_net_delay(struct cn_net *n, uint32_t from, uint32_t to, cn_ns delay)
+{
+	path_of(n, from, to)->delay = delay;
 }
 
 void cn_net_lose_frames(struct cn_net *n, uint32_t from, uint32_t to, cn_ns until)

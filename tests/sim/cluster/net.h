@@ -38,6 +38,9 @@ void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on);
 /** Until that time, this share of what node `from` sends to node `to` is lost [ppm]. */
 void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_ns until);
 
+/** What node `from` sends to node `to` takes so much longer than on other paths. */
+void cn_net_delay(struct cn_net *n, uint32_t from, uint32_t to, cn_ns delay);
+
 /** Until that time, the path loses frames without a token, and nothing else. Not below knet. */
 void cn_net_lose_frames(struct cn_net *n, uint32_t from, uint32_t to, cn_ns until);
 

@@ -66,8 +66,7 @@ cn_ns cn_path_allowance(const struct cn_path_setup *path)
 		are_hosts_slowest(path) ? path->links.sender_mbit : path->links.port_mbit;
 	const cn_ns foreign = (cn_ns)path->foreign_bytes * 8000 / mbit;
 
-	/* The other flow's queue is part of each round trip, but counts for only half of them.
-	 */
+	/* The other flow's queue is part of each round trip, but counts for only half of it. */
 	return CN_MAX(CN_SEC(2), 50 * (path->rtt + foreign / 2));
 }
 
@@ -184,7 +183,8 @@ static void form(struct play *p)
 {
 	const struct cn_path_setup *path = p->path;
 	struct cn_sim *s = p->sim;
-	const cn_ns settled = CN_MS(30) + 4 * s->opt.latency * path->n_nodes;
+	const cn_ns latency = path->is_new ? path->rtt / 2 : s->opt.latency;
+	const cn_ns settled = CN_MS(30) + 4 * latency * path->n_nodes;
 
 	cn_scenario_form(s);
 	cn_scenario_wait(s, 16 * settled);
@@ -205,6 +205,20 @@ static void form(struct play *p)
 	cn_scenario_wait(s, settled);
 }
 
+/** Within a site the latency stays that of a LAN. */
+static void set_latency(struct cn_sim *s, const struct cn_path_setup *path, cn_ns latency)
+{
+	const uint32_t n_near = path->n_nodes - path->n_far;
+
+	s->opt.latency = path->n_far == 0 ? latency : cn_ns_min(s->opt.latency, latency);
+	for (uint32_t near = 0; near < n_near; near++) {
+		for (uint32_t far = n_near; far < path->n_nodes; far++) {
+			cn_net_delay(s->net, near, far, latency - s->opt.latency);
+			cn_net_delay(s->net, far, near, latency - s->opt.latency);
+		}
+	}
+}
+
 static void impair(struct play *p)
 {
 	const struct cn_path_setup *path = p->path;
@@ -212,7 +226,7 @@ static void impair(struct play *p)
 
 	p->n_rings = s->node[0]->n_rings;
 	/* A ring that overflows its buffers is chaotic, so no two plays may begin alike. */
-	s->opt.latency = path->rtt / 2 + cn_rng_below(&p->rng, path->rtt / 64);
+	set_latency(s, path, path->rtt / 2 + cn_rng_below(&p->rng, path->rtt / 64));
 	p->n_pieces = (uint32_t)cn_rng_below(&p->rng, FOREIGN_CYCLE);
 	s->opt.loss_ppm = path->loss_ppm;
 	if (path->outage != 0) {
@@ -231,13 +245,16 @@ static struct cn_sim *open_sim(const struct cn_path_setup *path, bool is_control
 
 	cn_sharing_options(path->n_nodes, path->hot, &o);
 	o.seed = path->seed;
-	o.latency = path->is_new ? path->rtt / 2 : cn_ns_min(o.latency, path->rtt / 2);
+	o.latency = cn_ns_min(o.latency, path->rtt / 2);
 	o.join = CN_MS(50);
 	o.net_switch = path->links;
 	o.unicast = path->links.no_multicast;
 	o.release_070 = !is_controlled;
 	s = cn_sim_open(&o);
 	s->max_events = UINT32_MAX;
+	if (path->is_new) {
+		set_latency(s, path, path->rtt / 2);
+	}
 	return s;
 }
 

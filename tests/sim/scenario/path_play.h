@@ -17,6 +17,7 @@ struct cn_path_setup {
 
 	struct cn_switch_conf links;
 	cn_ns rtt;
+	uint32_t n_far; /**< the last so many nodes are a second site; `rtt` is between the two */
 	uint32_t loss_ppm;
 	uint32_t burst_ppm; /**< all paths lose so much once, and then heal */
 	cn_ns burst;

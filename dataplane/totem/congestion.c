@@ -12,9 +12,11 @@
 #define VISITS_MIN 3u
 /** The 2 ms of a long path, for one hop. */
 #define HOP_LONG CN_MS(1)
-/** What members that sleep add to a hop, and the samples that confirm a larger rise of the base. */
-#define HOP_NOISE    CN_US(250)
+/** What members that sleep add to a hop. */
+#define HOP_NOISE CN_US(250)
+/** A larger rise of the base has to last for so many round trips, or for so long. */
 #define JUMP_SAMPLES 8u
+#define JUMP_TIME    CN_MS(100)
 /** A drain idles the path for a few base round trips, and so comes once in this many of them. */
 #define DRAIN_PERIOD 256u
 /** Round trips of a drain. The first rotation still meets the frames of the one before. */
@@ -30,7 +32,9 @@ struct sample {
 	uint32_t flight; /**< frames that were sent in it */
 	uint32_t ahead;  /**< frames that the path has surely carried in it */
 	uint32_t most;   /**< most that the window may grow to */
-	bool is_empty;   /**< no member has sent more than one frame */
+	bool is_rotation;
+	bool is_empty;  /**< no member has sent more than one frame */
+	bool timed_out; /**< it includes a retransmit timeout */
 };
 
 /** How much a flood may delay others. */
@@ -66,11 +70,10 @@ static const struct policy *policy_of(const struct cn_totem *t)
 	return t->traffic == CN_TRAFFIC_MIXED && cn_instance_is_hot(t) ? &shared_hot : &shared;
 }
 
-/** Our frames tell the others of a long path. Older releases read nothing in that field. */
+/** See cn_congestion_hear_base(). Older releases read nothing in that field. */
 static void announce_base(struct cn_totem *t)
 {
-	const struct cn_congestion *c = &t->congestion;
-	const uint32_t hop = is_long_path(c) ? (uint32_t)CN_MIN(c->base_hop, UINT32_MAX) : 0;
+	const uint32_t hop = (uint32_t)CN_MIN(t->congestion.base_hop, UINT32_MAX);
 
 	memcpy(t->head + offsetof(struct cn_wire_layout_mcast, node_id), &hop, sizeof hop);
 }
@@ -86,7 +89,7 @@ static void apply(struct cn_totem *t)
 	/* One half keeps the path busy while the other is acknowledged. */
 	c->burst = window < ceiling ? (window + 1) / 2 : ceiling;
 	c->is_shared = t->traffic == CN_TRAFFIC_MIXED && !is_long_path(c);
-	c->gives_way = policy_of(t) == &shared_hot && ROUND_HOPS * c->base_hop < t->conf.hot_ns;
+	c->gives_way = policy_of(t) == &shared_hot && c->round_base < t->conf.hot_ns;
 	c->parks_late =
 		c->is_shared && c->is_loaded && !c->gives_way && window <= VISITS_MIN * VISIT_MIN;
 	announce_base(t);
@@ -136,26 +139,46 @@ void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic)
 	apply(t);
 }
 
-/** A busy host delays many answers, and a LAN that passed for a long path would overflow. */
+/**
+ * A busy host delays many answers, and a LAN that passed for a long path would overflow. So a drain
+ * goes on until a jump of the base is confirmed or refuted.
+ */
 static bool is_jump_unconfirmed(const struct cn_congestion *c)
 {
-	return c->n_late != 0 && c->late_hop > 2 * c->base_hop + HOP_NOISE;
+	return c->n_late != 0 && c->late_hop > 2 * c->base_hop + HOP_NOISE && !is_long_path(c);
+}
+
+/** Two samples are the least, so that one late answer raises no base. */
+static bool is_base_confirmed(const struct cn_congestion *c, uint32_t hops)
+{
+	return c->n_late >= 2 && (!is_jump_unconfirmed(c) || c->n_late >= JUMP_SAMPLES ||
+					 c->n_late * c->late_hop * hops >= JUMP_TIME);
 }
 
 /**
- * Any sample can lower the base. To raise it takes two in a row on an empty path, so that one late
- * answer does not. A jump takes more, and a drain goes on until it is confirmed or refuted.
+ * Any sample can lower the base, and those of an empty path can raise it. Between two sites a round
+ * takes as long as a whole rotation. So rounds have a base of their own, which starts from there.
  */
-static void update_base(struct cn_congestion *c, const struct sample *s)
+static void update_base(struct cn_congestion *c, const struct sample *s, uint32_t n_members)
 {
 	const cn_ns hop = s->rtt / s->hops + 1;
+	const cn_ns most = s->is_empty ? hop : s->rtt / ROUND_HOPS + 1;
 
-	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, hop) : hop;
+	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, most) : hop;
+	c->n_late = s->is_rotation == c->was_rotation ? c->n_late : 0;
+	c->was_rotation = s->is_rotation;
 	c->late_hop = c->n_late != 0 ? cn_ns_min(c->late_hop, hop) : hop;
 	c->n_late = s->is_empty ? c->n_late + 1 : 0;
-	if (c->n_late >= (is_jump_unconfirmed(c) ? JUMP_SAMPLES : 2)) {
+	if (is_base_confirmed(c, s->hops)) {
 		c->base_hop = c->late_hop;
+		c->round_base = s->is_rotation ? c->round_base : ROUND_HOPS * c->late_hop;
 		c->n_late = 0;
+	}
+	if (!s->is_rotation) {
+		const bool is_outdated = c->round_base < c->base_hop;
+
+		c->round_base =
+			cn_ns_min(is_outdated ? n_members * c->base_hop : c->round_base, s->rtt);
 	}
 }
 
@@ -180,8 +203,9 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const struct cn_ring *r = t->ring;
 	const struct policy *policy = policy_of(t);
 	const uint32_t ceiling = r->limits.window_size;
-	const cn_ns base = c->base_hop * s->hops;
+	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
+	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {
@@ -192,27 +216,30 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
 	t->stats.congestion_events +=
 		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
-			frames_in(c, s, 2 * base, ceiling), r->stable, r->high_seq);
+			frames_in(c, s, pipe_time, ceiling), r->stable, r->high_seq);
 }
 
 static void take_sample(struct cn_totem *t, const struct sample *s)
 {
 	struct cn_congestion *c = &t->congestion;
+	const bool was_long = is_long_path(c);
 
 	c->is_loaded = s->flight >= CN_MIN(policy_of(t)->visit_floor, c->loss.window / 2);
-	if (c->is_loaded) {
+	/* As in Karn's rule: a timeout would lower the rate, and so the pipe, at each loss. */
+	if (c->is_loaded && !s->timed_out) {
 		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 	}
-	update_base(c, s);
+	update_base(c, s, t->ring->n_members);
 	if (is_long_path(c)) {
-		/* The retransmit timers follow a queue that doubles. One that jumps in the middle
-		 * of a flood has each lost frame sent many times, and on a slow link that ends the
-		 * ring. */
+		/* The retransmit timers follow a queue that doubles. If it jumped, each lost frame
+		 * would be sent many times, and on a slow link that ends the ring. */
 		const uint32_t window = t->ring->cbl != 0 ? 2 * c->delay_window : UINT32_MAX;
 
 		c->delay_window = CN_MIN(window, t->ring->limits.window_size);
 		forget_loss(t);
 	} else {
+		/* The fixed window says nothing about this path, and could overflow it. */
+		c->delay_window = was_long ? 0 : c->delay_window;
 		update_windows(t, s);
 	}
 }
@@ -249,7 +276,7 @@ static void schedule_drain(struct cn_congestion *c, bool is_empty, bool has_back
 	}
 }
 
-void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt)
+void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool timed_out)
 {
 	struct cn_congestion *c = &t->congestion;
 
@@ -258,14 +285,15 @@ void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt)
 	}
 	/* An answer within the caller's step has that step's time. It counts as the fastest yet. */
 	if (rtt >> CN_PARK_STAMP_SHIFT == 0) {
-		rtt = CN_MAX(ROUND_HOPS * c->base_hop, CN_US(1));
+		rtt = CN_MAX(c->round_base, CN_US(1));
 	}
 	take_sample(t, &(struct sample){.rtt = rtt,
 			       .hops = ROUND_HOPS,
 			       .flight = flight,
 			       .ahead = flight,
 			       .most = 2 * flight,
-			       .is_empty = flight <= 1});
+			       .is_empty = flight <= 1,
+			       .timed_out = timed_out});
 	schedule_drain(c, flight <= 1, t->ring->cbl != 0);
 	apply(t);
 }
@@ -287,11 +315,9 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 
 	c->loss.retransmits += retransmits;
 	c->last_flight = flight;
-	/* A member with an outdated base would starve beside one that fills the fixed window, and
-	 * would never find the path empty. The sample below bounds what it takes over. */
-	c->base_hop = CN_MAX(c->base_hop, c->announced_hop);
 	take_sample(t, &(struct sample){.rtt = rtt,
 			       .hops = r->n_members,
+			       .is_rotation = true,
 			       .flight = flight,
 			       .ahead = ahead,
 			       .most = ahead + (r->aru_count == 0 ? ahead : ahead / 8),
@@ -347,7 +373,6 @@ uint32_t cn_congestion_visit(
 		c->last_flight = 0;
 	}
 	c->duplicates = 0;
-	c->announced_hop = 0;
 	if (c->rotation_drains) {
 		return CN_MIN(allowed, 1u);
 	}

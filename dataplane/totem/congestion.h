@@ -10,11 +10,11 @@
  *
  * - `base` is the round trip of the empty path. A flood never shows it, and a path can change, so
  *   floods *drain* the path now and then: they send single frames for a few round trips.
- * - `rate * 2 * base` is the *pipe*, which keeps the path busy. Loss can take the rest of the
- *   window away, but never the pipe (congestion_loss.h).
  * - `queueing` is 10 us to 10 ms, by who else uses the ring.
- * - A rotation can idle the path for one base, so four keep most of the rate. A hot ring with
- *   short messages does without that term.
+ * - A turn of the token can idle the path for one base, so four keep most of the rate. A hot ring
+ *   with short messages does without that term.
+ * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
+ *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
  *
  * On a *long path*, with a base above 2 ms, the window is fixed at that of flow control. There a
  * repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that another
@@ -39,19 +39,20 @@ struct cn_congestion {
 
 	uint32_t delay_window; /**< frames that the formula allows */
 	struct cn_congestion_loss loss;
-	cn_ns base_hop;   /**< the base, divided by its hops; 0: not measured yet */
-	cn_ns late_hop;   /**< the least of the last `n_late` samples, in the same unit */
-	uint32_t n_late;  /**< samples in a row on an empty path since the base was set */
-	cn_ns loaded_rtt; /**< of the round trips that carried a flood, smoothed */
-	bool is_loaded;   /**< the last round trip carried a flood */
-	bool has_queued;  /**< the last flood built a queue; only for the status */
+	cn_ns round_base;  /**< the base of a round; 0: not measured yet */
+	cn_ns base_hop;    /**< the newest base of a round or a rotation, divided by its hops */
+	cn_ns late_hop;    /**< the least of the last `n_late` samples, divided in the same way */
+	uint32_t n_late;   /**< samples in a row on an empty path since the base was set */
+	bool was_rotation; /**< those samples were rotations, not rounds */
+	cn_ns loaded_rtt;  /**< of the round trips that carried a flood, smoothed */
+	bool is_loaded;    /**< the last round trip carried a flood */
+	bool has_queued;   /**< the last flood built a queue; only for the status */
 
 	/* The rotating token. */
-	uint32_t sent;          /**< frames of our last visit */
-	uint32_t last_flight;   /**< frames of all members in the last rotation */
-	uint32_t duplicates;    /**< frames that have arrived twice since our last visit */
-	uint32_t announced_hop; /**< `base_hop` of a member on a long path, since then; or 0 */
-	bool rotation_drains;   /**< our last visit drained the path */
+	uint32_t sent;        /**< frames of our last visit */
+	uint32_t last_flight; /**< frames of all members in the last rotation */
+	uint32_t duplicates;  /**< frames that have arrived twice since our last visit */
+	bool rotation_drains; /**< our last visit drained the path */
 
 	/* The parked token. */
 	uint32_t loaded_rounds; /**< rounds behind a flood since the path was last empty */
@@ -61,8 +62,25 @@ struct cn_congestion {
 /** Resets the window for the running ring's limits and features. @role owner of t */
 void cn_congestion_start(struct cn_totem *t);
 
-/** A round behind so many of our frames is complete. @role owner of t */
-void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt);
+/**
+ * A round behind `flight` of our frames is complete.
+ *
+ * @param timed_out true if the holder had to ask again
+ * @role owner of t
+ */
+void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool timed_out);
+
+/**
+ * A new frame of a rotating token has its sender's `base_hop`. A member with an outdated, lower
+ * base would starve beside the sender, and would never find the path empty. So it takes the higher
+ * one, which its next sample bounds.
+ *
+ * @role owner of c
+ */
+static inline void cn_congestion_hear_base(struct cn_congestion *c, uint32_t hop)
+{
+	c->base_hop = CN_MAX(c->base_hop, hop);
+}
 
 /** A visit has sent these frames. @role owner of c */
 static inline void cn_congestion_sent(struct cn_congestion *c, uint32_t fresh, uint32_t retransmits)

@@ -2,6 +2,7 @@
 /* The window that loss allows; see congestion_loss.h. */
 #include "dataplane/totem/congestion_loss.h"
 
+#include "dataplane/totem/seq.h"
 #include "rings/base/bits.h"
 
 /** The share of all frames. */
@@ -9,9 +10,12 @@
 /** Loss below this share and this count is not worth a reduction. */
 #define SHARE_IGNORED  (ALL / 256)
 #define FRAMES_IGNORED 3u
-/** A period has so many round trips and frames, so that probing loses less than 1 % of them. */
+/** A period has so many round trips and frames, so that probing loses less than 1 % of them. The
+ * holding may be an overflow, and so takes only a quarter of the round trips. */
 #define PERIOD_TRIPS  32u
 #define PERIOD_FRAMES 512u
+/** A trial divides the window by so much. */
+#define TRIAL_DIVISOR 16u
 /** Background loss is forgotten after so many retransmissions, since overflows of our own may have
  * taken its place. */
 #define BACKGROUND_FRAMES 16384u
@@ -21,11 +25,24 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 	*l = (struct cn_congestion_loss){.window = ceiling, .ceiling = ceiling, .from = stable};
 }
 
-static void end_clean_period(struct cn_congestion_loss *l, uint32_t share)
+static uint32_t share_tolerated(const struct cn_congestion_loss *l)
 {
+	return 2 * l->background + SHARE_IGNORED;
+}
+
+static void begin_period(struct cn_congestion_loss *l, uint32_t from)
+{
+	l->from = from;
+	l->retransmits = 0;
+	l->peak = 0;
+}
+
+static void grow(struct cn_congestion_loss *l, uint32_t share)
+{
+	/* Only a trial proves much background loss; here it may be our own overflow. Since the
+	 * estimate can then only fall, it follows twice the share, or chance would wear it down. */
+	share = CN_MIN(l->background / 2 + share, CN_MAX(l->background, 2 * SHARE_IGNORED));
 	l->age += l->retransmits;
-	/* Only loss at the pipe proves much background loss; here it may be our own overflow. */
-	share = CN_MIN((l->background + share) / 2, CN_MAX(l->background, 2 * SHARE_IGNORED));
 	l->background = l->age < BACKGROUND_FRAMES ? share : 0;
 	l->age = l->background != 0 ? l->age : 0;
 	if (2 * l->peak >= l->window) { /* a window that was not used has not been tested */
@@ -33,46 +50,75 @@ static void end_clean_period(struct cn_congestion_loss *l, uint32_t share)
 	}
 }
 
-/* The oldest frames are retransmitted first, so the count belongs to those that became stable. */
-static void end_period(struct cn_congestion_loss *l, uint32_t stable)
+static void reduce(struct cn_congestion_loss *l, uint32_t least)
 {
-	const uint32_t frames = CN_MAX(stable - l->from, 1u);
-	const uint32_t share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * ALL / frames);
+	/* The pipe is an estimate, so a window just above it counts as the same. */
+	if (l->window <= least + least / 4) {
+		l->state = l->state == CN_LOSS_DEEP ? CN_LOSS_HOLDING : CN_LOSS_TRIAL;
+	}
+	l->window = CN_MAX(CN_MIN(l->window, l->peak) * 2 / 3, CN_MIN(least, l->window));
+}
 
-	if (l->state == CN_LOSS_IRREDUCIBLE) {
+/** Ends a period of CN_LOSS_HOLDING or CN_LOSS_TRIAL. */
+static void find_cause(struct cn_congestion_loss *l, uint32_t share)
+{
+	/* The holding is short, so its share varies more by chance. */
+	const bool is_lossy = share > share_tolerated(l) * (l->state == CN_LOSS_HOLDING ? 2 : 1);
+
+	if (l->state == CN_LOSS_HOLDING && !is_lossy) {
+		l->state = CN_LOSS_DEEP;
+	} else if (l->state == CN_LOSS_HOLDING) {
+		l->state = CN_LOSS_TRIAL;
+		l->window = CN_MAX(l->window / TRIAL_DIVISOR, CN_LOSS_WINDOW_MIN);
+	} else if (!is_lossy) {
+		l->state = CN_LOSS_SHALLOW;
+		l->floor = l->window;
+		l->window = CN_MIN(l->window * TRIAL_DIVISOR / 2, l->ceiling);
+	} else {
+		l->state = CN_LOSS_DEEP;
 		l->window = l->ceiling;
 		l->background = share;
 		l->age = 0;
-	} else if (l->state == CN_LOSS_COUNTING && l->peak != 0) {
-		end_clean_period(l, share);
 	}
-	l->state = CN_LOSS_COUNTING;
-	l->from = stable;
-	l->retransmits = 0;
-	l->peak = 0;
 }
 
 bool cn_congestion_loss_update(
 	struct cn_congestion_loss *l, uint32_t flight, uint32_t pipe, uint32_t stable, uint32_t seq)
 {
-	const uint32_t least = CN_MAX(pipe, CN_LOSS_WINDOW_MIN);
-	uint64_t length;
+	const bool seeks_cause = l->state == CN_LOSS_HOLDING || l->state == CN_LOSS_TRIAL;
+	const uint32_t least =
+		l->state == CN_LOSS_DEEP ? CN_MAX(pipe, CN_LOSS_WINDOW_MIN) : l->floor;
+	const uint32_t frames = stable - l->from;
+	uint32_t length, share;
 
+	/* The repair of frames from before the period says nothing about its window. */
+	if (l->peak == 0) {
+		l->retransmits = 0;
+	}
+	if (cn_seq_lte(stable, l->from)) {
+		return false;
+	}
 	l->peak = CN_MAX(l->peak, flight);
-	l->window = CN_MAX(l->window, least);
-	length = CN_MAX(PERIOD_TRIPS * l->peak, PERIOD_FRAMES);
-	if (l->state != CN_LOSS_COUNTING) {
-		if (stable - l->from >= l->until - l->from) {
-			end_period(l, stable);
+	/* The pipe counts lost frames too, and would grow with them. */
+	if (l->state == CN_LOSS_DEEP && l->retransmits == 0) {
+		l->window = CN_MAX(l->window, least);
+	}
+	length = CN_MAX(
+		PERIOD_TRIPS / (l->state == CN_LOSS_HOLDING ? 4 : 1) * l->peak, PERIOD_FRAMES);
+	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * ALL / frames);
+	if (seeks_cause) {
+		if (frames >= length) {
+			find_cause(l, share);
+			begin_period(l, seq);
 		}
-	} else if (l->peak == 0 || stable - l->from >= length) {
-		end_period(l, stable);
-	} else if (l->retransmits >
-		   FRAMES_IGNORED + length * (2 * l->background + SHARE_IGNORED) / ALL) {
-		/* The pipe is an estimate, so a window just above it counts as the same. */
-		l->state = l->window > least + least / 4 ? CN_LOSS_REDUCED : CN_LOSS_IRREDUCIBLE;
-		l->until = seq;
-		l->window = CN_MAX(CN_MIN(l->window, l->peak) * 2 / 3, least);
+	} else if (l->peak == 0) {
+		begin_period(l, stable);
+	} else if (frames >= length) {
+		grow(l, share);
+		begin_period(l, stable);
+	} else if (l->retransmits > FRAMES_IGNORED + (uint64_t)length * share_tolerated(l) / ALL) {
+		reduce(l, least);
+		begin_period(l, seq);
 		return true;
 	}
 	return false;

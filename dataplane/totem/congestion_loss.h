@@ -4,9 +4,15 @@
  * drops frames before its queue shows as delay. So as in TCP, the window loses a third in a period
  * with too many retransmissions, and grows by an eighth in any other.
  *
- * Outages and bad cables lose frames at any window, so a reduction has to pay. It ends at the pipe,
- * where no queue is left to overflow. Loss at that window has another cause, and the reductions are
- * undone. Its share is the path's *background loss*, and only twice as much counts from then on.
+ * Outages and bad cables lose frames at any window, so a reduction has to pay. Down to the pipe it
+ * costs little rate. Before the window goes lower, two periods look for the cause:
+ *
+ *     DEEP --- loss at the pipe --> HOLDING --- loss --> TRIAL --- no loss --> SHALLOW
+ *       ^                              |                  | ^                     |
+ *       +---------- no loss -----------+------ loss ------+ +- loss at the floor -+
+ *
+ * Loss in the trial has another cause than the window, so all reductions are undone. Its share is
+ * the path's *background loss*, and only twice as much counts from then on.
  *
  * @source Mascolo et al., "TCP Westwood", MobiCom 2001
  */
@@ -20,19 +26,20 @@
 #define CN_LOSS_WINDOW_MIN 4u
 
 enum cn_congestion_loss_state {
-	CN_LOSS_COUNTING,
-	CN_LOSS_REDUCED,    /**< the window was reduced, and older frames are not stable yet */
-	CN_LOSS_IRREDUCIBLE /**< the same, but it was at the pipe already */
+	CN_LOSS_DEEP,    /**< the buffers are taken to hold the pipe, so the window keeps that */
+	CN_LOSS_HOLDING, /**< the window stays at the pipe, where an outage ends by itself */
+	CN_LOSS_TRIAL,   /**< it is a sixteenth of that, where an overflow ends */
+	CN_LOSS_SHALLOW  /**< the pipe overflows a buffer, so the window may fall to its floor */
 };
 
 /** Shares are in units of 2^-16, and all else is in frames. */
 struct cn_congestion_loss {
 	uint32_t window;
 	uint32_t ceiling; /**< its upper bound */
+	uint32_t floor;   /**< its lower bound in CN_LOSS_SHALLOW: the window of the trial */
 	enum cn_congestion_loss_state state;
 
-	uint32_t from;        /**< the period has the frames above this one */
-	uint32_t until;       /**< a lossy period ends when this one is stable */
+	uint32_t from;        /**< the period begins when this frame is stable */
 	uint32_t retransmits; /**< in the period; the caller adds to it */
 	uint32_t peak;        /**< most frames in flight in the period */
 

@@ -106,9 +106,10 @@ static bool tally(struct cn_totem *t, cn_ns now)
 	}
 	if (p->timed_at != 0 && acked_at >= p->timed_at) {
 		/* A retransmitted ASK may have found the queue empty, and seem too fast. */
-		const cn_ns began = p->open_retry.count != 0 ? p->timed_at : acked_at;
+		const bool timed_out = p->open_retry.count != 0;
+		const cn_ns began = timed_out ? p->timed_at : acked_at;
 
-		cn_congestion_round(t, p->timed_flight, now - began);
+		cn_congestion_round(t, p->timed_flight, now - began, timed_out);
 		p->timed_at = 0;
 	}
 	p->acked_at = acked_at;

@@ -239,10 +239,10 @@ static enum cn_verdict on_mcast(
 	if (cn_seq_lt(r->high_seq, h.seq)) {
 		r->high_seq = h.seq;
 		cn_instance_seen(t, h.system_from, now);
-		if (t->park.state == CN_PARK_ROTATING && h.node_id != 0 &&
+		if (t->park.state == CN_PARK_ROTATING &&
 			!cn_park_kind_is_parked(
 				head[offsetof(struct cn_wire_layout_header, encapsulated)])) {
-			t->congestion.announced_hop = h.node_id;
+			cn_congestion_hear_base(&t->congestion, h.node_id);
 		}
 		if (cn_instance_is_hot(t)) {
 			cn_offer_on_frame(t, f, &h);

@@ -59,7 +59,7 @@ struct cn_mcast_hdr {
 	uint32_t seq;           /**< number on the ring */
 	uint32_t this_seqno;    /**< the sender's own count; read by nobody */
 	struct cn_ring_id ring; /**< ring that seq belongs to */
-	uint32_t node_id;   /**< Corosync: 0, and never read. See park_wire.h and congestion.c */
+	uint32_t node_id;   /**< Corosync: 0, and never read. See park_wire.h and congestion.h */
 	uint32_t guarantee; /**< 0 agreed, 1 safe; CN_WIRE_OWED */
 	bool recovery;      /**< the payload is one whole MCAST of an old ring */
 	bool foreign;       /**< header and packing header are of the other byte order */

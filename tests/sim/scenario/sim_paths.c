@@ -5,7 +5,8 @@
  * are drawn. Predicates, beside the usual ones:
  *
  * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
- *     2 s or 50 round trips after their start, or after a burst of loss.
+ *     2 s or 50 round trips after their start, or after a burst of loss. Both rates count less the
+ *     share of the datagrams that the switch drops.
  * E2  Once the path has healed from that burst, the ring is never silent for much longer than that.
  */
 #include "tests/sim/scenario/path_play.h"
@@ -31,7 +32,7 @@
 #define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
 #define SLOW_HOSTS               LINKS(100, 10000, 8192)
 #define OUTAGE(us, period_us)    .outage = CN_US(us), .outage_period = CN_US(period_us)
-#define DIRECTED_WINDOWS         24u
+#define DIRECTED_WINDOWS         96u
 
 /** Each needs a rule of the control. One play decides these. */
 static const struct cn_path_setup directed[] = {
@@ -50,6 +51,14 @@ static const struct cn_path_setup directed[] = {
 	{RING(4, 2, 0), .is_new = true, LINKS(42000, 17000, 3170), .rtt = CN_US(273),
 		OUTAGE(100, 4000), .foreign_bytes = 1290 * KIB},
 	{RING(8, 2, 1000), .is_new = true, LINKS(50000, 300, 4096), .rtt = CN_US(400)},
+	{RING(2, 1, 955), .is_new = true, LINKS(35000, 12000, 5694), .rtt = CN_US(135),
+		OUTAGE(300, 5100)},
+	{RING(5, 0x15, 210), .is_staggered = true, LINKS(147, 295, 3646), .rtt = CN_US(1222)},
+	{RING(2, 1, 0), .is_new = true, LINKS(10000, 10000, 4096), .rtt = CN_MS(1),
+		OUTAGE(2000, 85000)},
+	/* Two sites, and a path that has just become very long. */
+	{RING(6, 2, 50), .n_far = 3, .is_new = true, LINKS(10000, 1000, 4096), .rtt = CN_MS(5)},
+	{RING(8, 0x87, 0), LINKS(63, 21, 368), .rtt = CN_MS(44)},
 	/* clang-format on */
 };
 
@@ -121,15 +130,16 @@ static struct cn_path_setup draw(uint64_t seed)
 	draw_links(&r, &p);
 	draw_impairments(&r, &p);
 	p.is_staggered = (p.flooders & (p.flooders - 1)) != 0 && one_in(&r, 2);
+	p.n_far = p.n_nodes > 2 && one_in(&r, 3) ? (uint32_t)cn_rng_range(&r, 1, p.n_nodes - 1) : 0;
 	return p;
 }
 
 static void print_path(const struct cn_path_setup *p)
 {
-	printf("%u nodes%s%s%s%s, floods %#lx, %u short/s; %u/%u Mbit/s, %u KiB, %.3f ms; loss "
-	       "%.2f %%, "
-	       "burst %.0f %% for %.1f ms, outage %.1f in %.1f ms, another flow's %u KiB\n",
-		p->n_nodes, p->hot ? ", hot" : "", p->is_new ? ", new" : "",
+	printf("%u nodes, %u far%s%s%s%s, floods %#lx, %u short/s; %u/%u Mbit/s, %u KiB, %.3f ms; "
+	       "loss %.2f %%, burst %.0f %% for %.1f ms, outage %.1f in %.1f ms, "
+	       "another flow's %u KiB\n",
+		p->n_nodes, p->n_far, p->hot ? ", hot" : "", p->is_new ? ", new" : "",
 		p->is_staggered ? ", staggered" : "", p->links.no_multicast ? "" : ", multicast",
 		(unsigned long)p->flooders, p->short_rate, p->links.sender_mbit, p->links.port_mbit,
 		p->links.buffer_bytes / KIB, (double)p->rtt / 1e6, p->loss_ppm / 1e4,
@@ -160,6 +170,12 @@ static void check_silence(
 	}
 }
 
+/** A flood can gain rate by overflowing a small buffer, which is what the control is to prevent. */
+static double net_rate(const struct cn_path_result *r)
+{
+	return r->mb_s * (1 - r->dropped / 100);
+}
+
 static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	const bool is_directed = seed - 1 < CN_ARRAY_LEN(directed);
@@ -178,8 +194,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 			cn_path_play(&path, true, windows, n == 0 ? ret : NULL);
 		const struct cn_path_result without = cn_path_play(&path, false, windows, NULL);
 
-		sum_with += (double)without.time * with.mb_s;
-		sum_without += (double)without.time * without.mb_s;
+		sum_with += (double)without.time * net_rate(&with);
+		sum_without += (double)without.time * net_rate(&without);
 		if (verbose) {
 			printf("%6u windows: %.2f", windows, sum_with / sum_without);
 			print_result("with", &with);

@@ -484,27 +484,44 @@ static void congestion__answers_within_a_step__the_window_opens(void **state)
 	(void)state;
 	open_announcing(CN_FEATURE_CONGESTION);
 	assert_int_equal(stats(HOLDER)->congestion_window, 17);
-	cn_congestion_round(node(HOLDER)->t, 17, 0);
+	cn_congestion_round(node(HOLDER)->t, 17, 0, false);
 	assert_int_equal(stats(HOLDER)->congestion_window, 34);
 	assert_ring_works();
 }
 
-static void congestion__late_answers__only_many_in_a_row_make_a_long_path(void **state)
+/** Rounds that find the path empty, after one behind a flood on a LAN. */
+static void measure_base(uint32_t n_rounds, cn_ns rtt)
 {
-	struct cn_totem *t;
+	cn_congestion_round(node(HOLDER)->t, 17, CN_US(100), false);
+	while (n_rounds-- != 0) {
+		cn_congestion_round(node(HOLDER)->t, 1, rtt, false);
+	}
+}
+
+static void congestion__late_answers__only_many_or_for_long_make_a_long_path(void **state)
+{
+	static const struct {
+		uint32_t n_rounds, rtt_ms;
+		bool is_long;
+	} cases[] = {{7, 10, false}, {8, 10, true}, {1, 500, false}, {2, 45, false}, {2, 55, true}};
 
 	(void)state;
 	open_announcing(CN_FEATURE_CONGESTION);
-	t = node(HOLDER)->t;
-	for (unsigned i = 1; i <= 15; i++) {
-		cn_congestion_round(t, i % 8 == 1 ? 17 : 1, i % 8 == 1 ? CN_US(100) : CN_MS(20));
-		assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
+		measure_base(cases[i].n_rounds, CN_MS(cases[i].rtt_ms));
+		assert_int_equal(stats(HOLDER)->congestion_long_path, cases[i].is_long);
 	}
-	cn_congestion_round(t, 1, CN_MS(20));
-	cn_congestion_round(t, 1, CN_MS(20));
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
-	cn_congestion_round(t, 1, CN_US(100));
+}
+
+static void congestion__a_long_path_ends__the_window_starts_small(void **state)
+{
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	measure_base(8, CN_MS(10));
+	assert_int_equal(stats(HOLDER)->congestion_window, node(HOLDER)->ring->limits.window_size);
+	cn_congestion_round(node(HOLDER)->t, 1, CN_US(100), false);
 	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+	assert_int_equal(stats(HOLDER)->congestion_window, 17);
 }
 
 int main(void)
@@ -530,7 +547,8 @@ int main(void)
 		TEST(offer__holder_has_no_frame_for_it__sent_with_the_token),
 		TEST(frame__open_offer_outside_a_recovery__dropped),
 		TEST(congestion__answers_within_a_step__the_window_opens),
-		TEST(congestion__late_answers__only_many_in_a_row_make_a_long_path),
+		TEST(congestion__late_answers__only_many_or_for_long_make_a_long_path),
+		TEST(congestion__a_long_path_ends__the_window_starts_small),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

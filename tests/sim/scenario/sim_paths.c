@@ -32,7 +32,7 @@
 #define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
 #define SLOW_HOSTS               LINKS(100, 10000, 8192)
 #define OUTAGE(us, period_us)    .outage = CN_US(us), .outage_period = CN_US(period_us)
-#define DIRECTED_WINDOWS         96u
+#define DIRECTED_WINDOWS         24u
 
 /** Each needs a rule of the control. One play decides these. */
 static const struct cn_path_setup directed[] = {
@@ -180,7 +180,9 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 {
 	const bool is_directed = seed - 1 < CN_ARRAY_LEN(directed);
 	struct cn_path_setup path = is_directed ? directed[seed - 1] : draw(seed);
-	uint32_t windows = is_directed ? DIRECTED_WINDOWS : WINDOWS_LEAST;
+	/* To find the cause of a loss takes some 100 round trips, and the allowance has more. */
+	const bool seeks_cause = path.outage != 0 && path.rtt < CN_MS(2);
+	uint32_t windows = is_directed ? DIRECTED_WINDOWS * (seeks_cause ? 4 : 1) : WINDOWS_LEAST;
 	double sum_with = 0, sum_without = 0;
 	uint32_t n = 0;
 

@@ -132,7 +132,7 @@ static bool watch(struct cn_stop_question *q, FILE *out, enum cn_stop_answer *re
 	cn_ns give_up_at = cn_clock_now() + ATTEMPT_MAX;
 	cn_ns since = 0;
 	uint64_t changed_at = 0;
-	/* Kept, because the status of a new ring no longer has the members that it has dropped. */
+	/* Kept until a ring is steady, because one that forms no longer lists those it drops. */
 	struct cn_status_ids silent = {0};
 	struct cn_status_ids crashed = {0};
 
@@ -146,7 +146,7 @@ static bool watch(struct cn_stop_question *q, FILE *out, enum cn_stop_answer *re
 			q->since_ns = since;
 			return true;
 		}
-		if (status.silent.n != 0) {
+		if (status.silent.n != 0 || is_steady) {
 			silent = status.silent;
 			crashed = status.crashed;
 		}

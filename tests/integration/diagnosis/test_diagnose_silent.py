@@ -3,6 +3,10 @@
 """While the ring waits for a member that has failed, `coronet diagnose` names that member, and
 `coronet ok-to-stop` does not count on it."""
 
+import signal
+import subprocess
+import time
+
 import harness  # noqa: F401
 import vsrun
 from checks import expect
@@ -49,6 +53,31 @@ def ring_being_formed(args):
         answers(run, 1, "Node 3 is not counted: its daemon crashed")
 
 
+def silence_that_has_ended(args):
+    """Node 3 is heard again, and the ring changes only because node 4 keeps restarting."""
+    with vsrun.Run(args.build, 5, {"token": 20000, "patience": "corosync"},
+                   extra=VOTEQUORUM) as run:
+        run.up()
+        run.cluster.nodes[3].daemon.send_signal(signal.SIGSTOP)
+        vsrun.wait_for(lambda: "Node 3" in ok_to_stop(run).communicate()[0], 15, "node 3 is heard")
+        command = ok_to_stop(run)
+        time.sleep(0.7)
+        run.cluster.nodes[3].daemon.send_signal(signal.SIGCONT)
+        while command.poll() is None:
+            run.cluster.nodes[4].daemon.terminate()
+            run.cluster.nodes[4].daemon.wait()
+            time.sleep(0.7)
+            run.cluster.start(4)
+            time.sleep(1)
+        said = command.communicate()[0]
+        expect("The ring is changing" not in said or "Node 3" not in said, said)
+
+
+def ok_to_stop(run):
+    return run.cluster.popen(1, [f"{run.build}/apps/coronet/coronet", "ok-to-stop"],
+                             stdout=subprocess.PIPE, text=True)
+
+
 def without_heartbeats(args):
     """Only the stalled ring shows the failure."""
     with vsrun.Run(args.build, 3, {"token": 20000, "failure_detection": "classic"},
@@ -62,4 +91,5 @@ def without_heartbeats(args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [*over_each_transport(failed_member),
                                            ("a ring is being formed", ring_being_formed),
+                                           ("a silence has ended", silence_that_has_ended),
                                            ("without heartbeats", without_heartbeats)])

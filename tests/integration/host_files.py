@@ -34,9 +34,11 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 
 def folders() -> list[str]:
-    """Those of FOLDERS that this host has, with links resolved."""
-    return sorted({os.path.realpath(path) for pattern in FOLDERS for path in glob.glob(pattern)
-                   if os.path.isdir(path)})
+    """Those of FOLDERS that this host has, with links resolved, but none that lies in another."""
+    found = {os.path.realpath(path) for pattern in FOLDERS for path in glob.glob(pattern)
+             if os.path.isdir(path)}
+    return sorted(path for path in found
+                  if not path.startswith(tuple(f"{other}/" for other in found)))
 
 
 def _mount(source: str, target: str, kind: bytes, flags: int) -> None:
@@ -56,13 +58,17 @@ def _restore(path: str, fd: int) -> None:
     os.close(fd)
 
 
-def hide(needed: list[str]) -> None:
+def hide(needed: list[str], outputs: list[str]) -> None:
     """Covers FOLDERS and unsets VARIABLES. The caller's mounts must be private, or the host's own
-    programs would lose their files. needed: paths that stay visible even below such a folder."""
+    programs would lose their files. needed: paths that stay visible even below such a folder.
+    outputs: the same for folders that may not exist yet."""
     hidden = folders()
     below = tuple(f"{folder}/" for folder in hidden)
+    for path in outputs:
+        if os.path.realpath(path).startswith(below):
+            os.makedirs(path, exist_ok=True)
     # systemd-resolved makes /etc/resolv.conf a link into /run.
-    paths = sorted({os.path.realpath(path) for path in (*needed, "/etc/resolv.conf")})
+    paths = sorted({os.path.realpath(path) for path in (*needed, *outputs, "/etc/resolv.conf")})
     kept = {path: os.open(path, os.O_PATH) for path in paths
             if path.startswith(below) and os.path.exists(path)}
     for folder in hidden:

@@ -128,8 +128,10 @@ def _hide_host(temporary):
     """The tree, the build and the folders that the arguments name may lie in /dev/shm. The build
     is the working directory of a meson test."""
     _check(libc.mount(b"none", b"/", None, MS_REC | MS_PRIVATE, None), "private mounts")
+    keep = [value for option, value in zip(sys.argv, sys.argv[1:]) if option == "--keep"]
+    keep += filter(None, [os.environ.get(failed_files.VARIABLE)])
     try:
-        host_files.hide([ROOT, temporary, os.getcwd(), *filter(os.path.isdir, sys.argv[1:])])
+        host_files.hide([ROOT, temporary, os.getcwd(), *filter(os.path.isdir, sys.argv[1:])], keep)
     except OSError as e:
         raise Unavailable(f"hiding the host's cluster files: {e}") from e
 

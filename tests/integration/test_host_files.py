@@ -10,6 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import failed_files
 import isolate
 import netns
 import vsrun
@@ -68,12 +69,23 @@ def beside_a_node(start: list[str], user: list[str], args: argparse.Namespace) -
         expect_equal("lost files", [file for file in files if not file.exists()], [])
 
 
+def odd_paths(_: argparse.Namespace) -> None:
+    """One hidden folder is a link into another, and a failed part's files are to go below that."""
+    subprocess.run(["sh", "-ec", """mount -t tmpfs none /var/log; mount -t tmpfs none /dev/shm
+                    mkdir /dev/shm/log; ln -s /dev/shm/log /var/log/cluster"""], check=True)
+    env = os.environ | {"PYTHONPATH": netns.HERE, failed_files.VARIABLE: "/dev/shm/new"}
+    del env[isolate.MARK]
+    expect_equal("status", subprocess.call([*SCRIPT, "touch", "/dev/shm/new/log"], env=env), 0)
+    expect(os.path.exists("/dev/shm/new/log"), "the kept file is lost")
+
+
 def main() -> None:
     args = vsrun.arguments(__doc__)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     vsrun.parts(args, [(f"{kind} as {who}", functools.partial(beside_a_node, start, user))
                        for kind, start in (("a script", SCRIPT), ("a meson test", MESON_TEST))
-                       for who, user in (("root", []), ("an ordinary user", AS_USER))])
+                       for who, user in (("root", []), ("an ordinary user", AS_USER))]
+                + [("odd paths", odd_paths)])
 
 
 if __name__ == "__main__":

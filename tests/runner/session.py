@@ -121,14 +121,11 @@ class Session:
         done = self.history.done(suite) if self.resume else {}
         if key not in done:
             return False
-        if key == WHOLE and done[key] == KNOWN:
-            keys = [k for k, state in done.items() if state == KNOWN and k != WHOLE]
-        else:
-            keys = [key]
-        for each in keys:
+        known = [k for k, state in done.items() if state == KNOWN and k != WHOLE]
+        for each in (known if key == WHOLE else []) or [key]:
             build, _, name = each.partition("/") if each != WHOLE else ("none", "", WHOLE)
             self.report.add(Result(suite, build, name, KNOWN, text=KNOWN_BEFORE)
-                            if done[each] == KNOWN else Result(suite, build, name, PASSED_BEFORE))
+                            if each in known else Result(suite, build, name, PASSED_BEFORE))
         return True
 
     def _add(self, result, key):

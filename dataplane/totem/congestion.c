@@ -12,6 +12,8 @@
 #define VISITS_MIN 3u
 /** The 2 ms of a long path, for one hop. */
 #define HOP_LONG CN_MS(1)
+/** From this base on, even an overflow leaves the window fixed. */
+#define BASE_VERY_LONG CN_MS(10)
 /** What members that sleep add to a hop. */
 #define HOP_NOISE CN_US(250)
 /** A larger rise of the base has to last for so many round trips, or for so long. */
@@ -57,11 +59,6 @@ static bool is_on(const struct cn_totem *t)
 	return (t->ring->limits.features & CN_FEATURE_CONGESTION) != 0 && t->ring->n_members > 1;
 }
 
-static bool is_long_path(const struct cn_congestion *c)
-{
-	return c->base_hop > HOP_LONG;
-}
-
 static const struct policy *policy_of(const struct cn_totem *t)
 {
 	if (t->traffic == CN_TRAFFIC_BULK) {
@@ -70,12 +67,16 @@ static const struct policy *policy_of(const struct cn_totem *t)
 	return t->traffic == CN_TRAFFIC_MIXED && cn_instance_is_hot(t) ? &shared_hot : &shared;
 }
 
-/** See cn_congestion_hear_base(). Older releases read nothing in that field. */
-static void announce_base(struct cn_totem *t)
+/** See cn_congestion_hear(). Older releases read nothing in that field. */
+static void announce(struct cn_totem *t)
 {
-	const uint32_t hop = (uint32_t)CN_MIN(t->congestion.base_hop, UINT32_MAX);
+	const struct cn_congestion *c = &t->congestion;
+	const bool is_limited = c->loss.window < c->loss.ceiling && t->ring->cbl > VISIT_MIN;
+	const uint32_t word = (uint32_t)CN_MIN(c->base_hop / CN_ANNOUNCED_NS, CN_ANNOUNCED_HOP) |
+			      (c->is_long_path ? CN_ANNOUNCED_LONG : 0) |
+			      (is_limited ? c->loss.window << CN_ANNOUNCED_WINDOW_SHIFT : 0);
 
-	memcpy(t->head + offsetof(struct cn_wire_layout_mcast, node_id), &hop, sizeof hop);
+	memcpy(t->head + offsetof(struct cn_wire_layout_mcast, node_id), &word, sizeof word);
 }
 
 /** Derives what a parked holder may send, what our frames announce, and what the status shows. */
@@ -88,13 +89,13 @@ static void apply(struct cn_totem *t)
 	c->window = c->drain_rounds != 0 ? 1 : window;
 	/* One half keeps the path busy while the other is acknowledged. */
 	c->burst = window < ceiling ? (window + 1) / 2 : ceiling;
-	c->is_shared = t->traffic == CN_TRAFFIC_MIXED && !is_long_path(c);
+	c->is_shared = t->traffic == CN_TRAFFIC_MIXED && !c->is_long_path;
 	c->gives_way = policy_of(t) == &shared_hot && c->round_base < t->conf.hot_ns;
 	c->parks_late =
 		c->is_shared && c->is_loaded && !c->gives_way && window <= VISITS_MIN * VISIT_MIN;
-	announce_base(t);
+	announce(t);
 	t->stats.congestion_window = window;
-	t->stats.congestion_long_path = is_long_path(c);
+	t->stats.congestion_long_path = c->is_long_path;
 	if (window == ceiling) {
 		t->stats.congestion_limit = CN_WINDOW_FLOW_CONTROL;
 	} else if (window == c->loss.window) {
@@ -113,9 +114,10 @@ void cn_congestion_start(struct cn_totem *t)
 {
 	t->congestion = (struct cn_congestion){.window = CN_TOTEM_WINDOW_MAX,
 		.burst = CN_TOTEM_WINDOW_MAX,
-		.delay_window = VISIT_MIN};
+		.delay_window = VISIT_MIN,
+		.heard_window = UINT32_MAX};
 	forget_loss(t);
-	announce_base(t);
+	announce(t);
 	t->stats.congestion_window = 0;
 	t->stats.congestion_long_path = 0;
 	t->stats.congestion_limit = CN_WINDOW_UNCONTROLLED;
@@ -145,7 +147,8 @@ void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic)
  */
 static bool is_jump_unconfirmed(const struct cn_congestion *c)
 {
-	return c->n_late != 0 && c->late_hop > 2 * c->base_hop + HOP_NOISE && !is_long_path(c);
+	return c->n_late != 0 && !c->is_long_path &&
+	       c->late_hop > cn_ns_min(2 * c->base_hop + HOP_NOISE, HOP_LONG);
 }
 
 /** Two samples are the least, so that one late answer raises no base. */
@@ -164,12 +167,20 @@ static void update_base(struct cn_congestion *c, const struct sample *s, uint32_
 	const cn_ns hop = s->rtt / s->hops + 1;
 	const cn_ns most = s->is_empty ? hop : s->rtt / ROUND_HOPS + 1;
 
+	c->is_long_path |= c->base_hop == 0; /* a new ring has only this sample to go by */
 	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, most) : hop;
 	c->n_late = s->is_rotation == c->was_rotation ? c->n_late : 0;
 	c->was_rotation = s->is_rotation;
 	c->late_hop = c->n_late != 0 ? cn_ns_min(c->late_hop, hop) : hop;
+	c->worst_hop = CN_MAX(c->n_late != 0 ? c->worst_hop : 0, s->timed_out ? 0 : hop);
 	c->n_late = s->is_empty ? c->n_late + 1 : 0;
 	if (is_base_confirmed(c, s->hops)) {
+		const bool is_jump = is_jump_unconfirmed(c);
+
+		/* Distance and a full queue delay all answers alike, and a wait for a CPU does not.
+		 */
+		c->is_long_path |= c->worst_hop < c->late_hop + c->late_hop / 2;
+		c->rotation_drains &= !is_jump; /* or it would go on to confirm the next one */
 		c->base_hop = c->late_hop;
 		c->round_base = s->is_rotation ? c->round_base : ROUND_HOPS * c->late_hop;
 		c->n_late = 0;
@@ -219,10 +230,24 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 			frames_in(c, s, pipe_time, ceiling), r->stable, r->high_seq);
 }
 
+/**
+ * Does the fixed window overflow a buffer? Then much is lost from a flood's start on; heavy loss
+ * that begins later has another cause. On a very long path the search for a better window would
+ * cost more than the overflow.
+ */
+static bool overflows_long_path(const struct cn_totem *t, const struct sample *s)
+{
+	const struct cn_congestion_loss *loss = &t->congestion.loss;
+
+	return t->congestion.base_hop * s->hops < BASE_VERY_LONG &&
+	       t->ring->stable - loss->from < 4 * loss->ceiling &&
+	       loss->retransmits > loss->ceiling / 2;
+}
+
 static void take_sample(struct cn_totem *t, const struct sample *s)
 {
 	struct cn_congestion *c = &t->congestion;
-	const bool was_long = is_long_path(c);
+	const bool was_long = c->is_long_path;
 
 	c->is_loaded = s->flight >= CN_MIN(policy_of(t)->visit_floor, c->loss.window / 2);
 	/* As in Karn's rule: a timeout would lower the rate, and so the pipe, at each loss. */
@@ -230,18 +255,25 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 	}
 	update_base(c, s, t->ring->n_members);
-	if (is_long_path(c)) {
-		/* The retransmit timers follow a queue that doubles. If it jumped, each lost frame
-		 * would be sent many times, and on a slow link that ends the ring. */
-		const uint32_t window = t->ring->cbl != 0 ? 2 * c->delay_window : UINT32_MAX;
-
-		c->delay_window = CN_MIN(window, t->ring->limits.window_size);
-		forget_loss(t);
-	} else {
+	if (was_long && overflows_long_path(t, s)) {
+		c->has_overflowed = true;
+		c->loss.window = c->loss.ceiling / 2 + 1;
+	}
+	c->has_overflowed &= c->loss.window < c->loss.ceiling;
+	c->is_long_path &= c->base_hop > HOP_LONG && !c->has_overflowed;
+	if (!c->is_long_path) {
 		/* The fixed window says nothing about this path, and could overflow it. */
 		c->delay_window = was_long ? 0 : c->delay_window;
 		update_windows(t, s);
+		return;
 	}
+	if (!was_long || c->loss.window < c->loss.ceiling || (!c->is_loaded && t->ring->cbl == 0)) {
+		forget_loss(t);
+	}
+	/* The retransmit timers follow a queue that doubles. If it jumped, each lost frame would be
+	 * sent many times, and on a slow link that ends the ring. */
+	c->delay_window =
+		CN_MIN(t->ring->cbl != 0 ? 2 * c->delay_window : UINT32_MAX, c->loss.ceiling);
 }
 
 /**
@@ -254,7 +286,7 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 static uint32_t drain_period(const struct cn_congestion *c, uint32_t hops)
 {
 	const bool is_open =
-		CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling && !is_long_path(c);
+		CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling && !c->is_long_path;
 	const cn_ns interval = DRAIN_PERIOD * CN_MAX(c->base_hop, HOP_NOISE) * hops;
 	uint32_t period = is_open ? DRAIN_PERIOD : 2 * DRAIN_ROTATIONS;
 
@@ -362,6 +394,7 @@ uint32_t cn_congestion_visit(
 {
 	struct cn_congestion *c = &t->congestion;
 	const struct cn_ring *r = t->ring;
+	uint32_t loss_window;
 
 	if (!is_on(t)) {
 		return allowed;
@@ -372,12 +405,14 @@ uint32_t cn_congestion_visit(
 	} else {
 		c->last_flight = 0;
 	}
+	loss_window = CN_MIN(c->loss.window, c->heard_window);
+	c->heard_window = UINT32_MAX;
 	c->duplicates = 0;
 	if (c->rotation_drains) {
 		return CN_MIN(allowed, 1u);
 	}
-	if (c->loss.window < c->loss.ceiling) {
-		allowed = CN_MIN(allowed, share_of(r, tok, c->loss.window));
+	if (loss_window < c->loss.ceiling) {
+		allowed = CN_MIN(allowed, share_of(r, tok, loss_window));
 	}
 	if (c->delay_window < c->loss.ceiling) {
 		const uint32_t visit = policy_of(t)->visit_floor;

@@ -16,9 +16,10 @@
  * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
  *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
  *
- * On a *long path*, with a base above 2 ms, the window is fixed at that of flow control. There a
- * repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that another
- * flow keeps full is a long path too: a smaller window would only leave that flow the link.
+ * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
+ * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that
+ * another flow keeps full is a long path too: a smaller window would only leave that flow the link.
+ * But if the fixed window overflows a buffer, the formula applies again.
  *
  * @source Cardwell et al., "BBR: Congestion-Based Congestion Control", ACM Queue 14(5), 2016
  */
@@ -27,6 +28,13 @@
 
 #include "dataplane/totem/congestion_loss.h"
 #include "dataplane/totem/totem.h"
+
+/** What a frame of a rotating token announces in `node_id`, from the lowest bit: its sender's
+ * `base_hop`, whether its path is long, and the window to which loss limits its flood, or 0. */
+#define CN_ANNOUNCED_NS           256u
+#define CN_ANNOUNCED_HOP          0x7ffffu
+#define CN_ANNOUNCED_LONG         0x80000u
+#define CN_ANNOUNCED_WINDOW_SHIFT 20u
 
 /** Lives as long as a ring. */
 struct cn_congestion {
@@ -42,17 +50,21 @@ struct cn_congestion {
 	cn_ns round_base;  /**< the base of a round; 0: not measured yet */
 	cn_ns base_hop;    /**< the newest base of a round or a rotation, divided by its hops */
 	cn_ns late_hop;    /**< the least of the last `n_late` samples, divided in the same way */
+	cn_ns worst_hop;   /**< the greatest of them that had no timeout */
 	uint32_t n_late;   /**< samples in a row on an empty path since the base was set */
 	bool was_rotation; /**< those samples were rotations, not rounds */
-	cn_ns loaded_rtt;  /**< of the round trips that carried a flood, smoothed */
-	bool is_loaded;    /**< the last round trip carried a flood */
-	bool has_queued;   /**< the last flood built a queue; only for the status */
+	bool is_long_path;
+	bool has_overflowed; /**< the fixed window did, and loss has limited the window since */
+	cn_ns loaded_rtt;    /**< of the round trips that carried a flood, smoothed */
+	bool is_loaded;      /**< the last round trip carried a flood */
+	bool has_queued;     /**< the last flood built a queue; only for the status */
 
 	/* The rotating token. */
-	uint32_t sent;        /**< frames of our last visit */
-	uint32_t last_flight; /**< frames of all members in the last rotation */
-	uint32_t duplicates;  /**< frames that have arrived twice since our last visit */
-	bool rotation_drains; /**< our last visit drained the path */
+	uint32_t sent;         /**< frames of our last visit */
+	uint32_t last_flight;  /**< frames of all members in the last rotation */
+	uint32_t duplicates;   /**< frames that have arrived twice since our last visit */
+	uint32_t heard_window; /**< the smallest that they have announced since then */
+	bool rotation_drains;  /**< our last visit drained the path */
 
 	/* The parked token. */
 	uint32_t loaded_rounds; /**< rounds behind a flood since the path was last empty */
@@ -71,15 +83,21 @@ void cn_congestion_start(struct cn_totem *t);
 void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool timed_out);
 
 /**
- * A new frame of a rotating token has its sender's `base_hop`. A member with an outdated, lower
- * base would starve beside the sender, and would never find the path empty. So it takes the higher
- * one, which its next sample bounds.
+ * Takes what a new frame of a rotating token announces. A member with an outdated, lower base would
+ * starve beside the sender, so it takes the higher one, which its next sample bounds. And all obey
+ * the smallest window, or the others' overflow would spoil one member's trial.
  *
  * @role owner of c
  */
-static inline void cn_congestion_hear_base(struct cn_congestion *c, uint32_t hop)
+static inline void cn_congestion_hear(struct cn_congestion *c, uint32_t word)
 {
-	c->base_hop = CN_MAX(c->base_hop, hop);
+	const uint32_t window = word >> CN_ANNOUNCED_WINDOW_SHIFT;
+
+	c->base_hop = CN_MAX(c->base_hop, (cn_ns)(word & CN_ANNOUNCED_HOP) * CN_ANNOUNCED_NS);
+	c->is_long_path |= (word & CN_ANNOUNCED_LONG) != 0 && !c->has_overflowed;
+	if (window != 0) {
+		c->heard_window = CN_MIN(c->heard_window, window);
+	}
 }
 
 /** A visit has sent these frames. @role owner of c */

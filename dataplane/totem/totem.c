@@ -242,7 +242,7 @@ static enum cn_verdict on_mcast(
 		if (t->park.state == CN_PARK_ROTATING &&
 			!cn_park_kind_is_parked(
 				head[offsetof(struct cn_wire_layout_header, encapsulated)])) {
-			cn_congestion_hear_base(&t->congestion, h.node_id);
+			cn_congestion_hear(&t->congestion, h.node_id);
 		}
 		if (cn_instance_is_hot(t)) {
 			cn_offer_on_frame(t, f, &h);

@@ -104,6 +104,9 @@ static const struct play {
 	{passes, {3, CN_FLOOD_OWN, 3000, SLOW_HOSTS, .n_short = 1, .flood_len = 1000000}},
 	{passes, {2, CN_FLOOD_OWN, 300, SLOW_HOSTS, .n_short = 1500, .flood_len = 30000}},
 	{as_uncontrolled, {2, CN_FLOOD_OWN, 16000, LINKS(50000, 1000, 64 * KIB), .rtt = CN_MS(1)}},
+	{as_uncontrolled, {3, CN_FLOOD_ALL, 160000, LINKS(10000, 1000, 128 * KIB),
+				  .rtt = CN_US(500), .n_short = 1}},
+	{as_uncontrolled, {3, CN_FLOOD_OWN, 40000, SLOW_PORTS, .rtt = CN_MS(3)}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},
 	{as_by_hand, {3, CN_FLOOD_OWN, 8000, SLOW_PORTS, .n_short = 1}},
@@ -121,7 +124,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
-#define N_SHORT_FORM 13u
+#define N_SHORT_FORM 15u
 
 static void print_result(const struct cn_sharing_result *r)
 {

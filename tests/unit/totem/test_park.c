@@ -513,6 +513,16 @@ static void congestion__late_answers__only_many_or_for_long_make_a_long_path(voi
 	}
 }
 
+static void congestion__late_answers_that_vary__make_no_long_path(void **state)
+{
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	for (uint32_t i = 0; i < 64; i++) {
+		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(4 + i % 3 * 4), false);
+		assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+	}
+}
+
 static void congestion__a_long_path_ends__the_window_starts_small(void **state)
 {
 	(void)state;
@@ -548,6 +558,7 @@ int main(void)
 		TEST(frame__open_offer_outside_a_recovery__dropped),
 		TEST(congestion__answers_within_a_step__the_window_opens),
 		TEST(congestion__late_answers__only_many_or_for_long_make_a_long_path),
+		TEST(congestion__late_answers_that_vary__make_no_long_path),
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
 	};
 

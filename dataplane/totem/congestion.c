@@ -177,8 +177,7 @@ static void update_base(struct cn_congestion *c, const struct sample *s, uint32_
 	if (is_base_confirmed(c, s->hops)) {
 		const bool is_jump = is_jump_unconfirmed(c);
 
-		/* Distance and a full queue delay all answers alike, and a wait for a CPU does not.
-		 */
+		/* A distance delays all answers alike, and a wait for a CPU does not. */
 		c->is_long_path |= c->worst_hop < c->late_hop + c->late_hop / 2;
 		c->rotation_drains &= !is_jump; /* or it would go on to confirm the next one */
 		c->base_hop = c->late_hop;
@@ -232,8 +231,8 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 
 /**
  * Does the fixed window overflow a buffer? Then much is lost from a flood's start on; heavy loss
- * that begins later has another cause. On a very long path the search for a better window would
- * cost more than the overflow.
+ * that begins later has another cause, as has background loss. On a very long path the search for a
+ * better window would cost more than the overflow.
  */
 static bool overflows_long_path(const struct cn_totem *t, const struct sample *s)
 {
@@ -241,7 +240,8 @@ static bool overflows_long_path(const struct cn_totem *t, const struct sample *s
 
 	return t->congestion.base_hop * s->hops < BASE_VERY_LONG &&
 	       t->ring->stable - loss->from < 4 * loss->ceiling &&
-	       loss->retransmits > loss->ceiling / 2;
+	       loss->retransmits >
+		       loss->ceiling / 2 + 8 * loss->ceiling * loss->background / CN_LOSS_ALL;
 }
 
 static void take_sample(struct cn_totem *t, const struct sample *s)
@@ -268,7 +268,10 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 		return;
 	}
 	if (!was_long || c->loss.window < c->loss.ceiling || (!c->is_loaded && t->ring->cbl == 0)) {
+		const uint32_t background = c->loss.background;
+
 		forget_loss(t);
+		c->loss.background = background;
 	}
 	/* The retransmit timers follow a queue that doubles. If it jumped, each lost frame would be
 	 * sent many times, and on a slow link that ends the ring. */

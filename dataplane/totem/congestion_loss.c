@@ -5,10 +5,8 @@
 #include "dataplane/totem/seq.h"
 #include "rings/base/bits.h"
 
-/** The share of all frames. */
-#define ALL 65536u
 /** Loss below this share and this count is not worth a reduction. */
-#define SHARE_IGNORED  (ALL / 256)
+#define SHARE_IGNORED  (CN_LOSS_ALL / 256)
 #define FRAMES_IGNORED 3u
 /** A period has so many round trips and frames, so that probing loses less than 1 % of them. The
  * holding may be an overflow, and so takes only a quarter of the round trips. */
@@ -28,6 +26,14 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 static uint32_t share_tolerated(const struct cn_congestion_loss *l)
 {
 	return 2 * l->background + SHARE_IGNORED;
+}
+
+static uint32_t period_length(const struct cn_congestion_loss *l)
+{
+	const uint32_t trips = l->state == CN_LOSS_HOLDING ? PERIOD_TRIPS / 4 : PERIOD_TRIPS;
+	const uint32_t flight = CN_MIN(l->peak, l->window);
+
+	return CN_MAX(trips * flight, PERIOD_FRAMES);
 }
 
 static void begin_period(struct cn_congestion_loss *l, uint32_t from)
@@ -103,9 +109,8 @@ bool cn_congestion_loss_update(
 	if (l->state == CN_LOSS_DEEP && l->retransmits == 0) {
 		l->window = CN_MAX(l->window, least);
 	}
-	length = CN_MAX(
-		PERIOD_TRIPS / (l->state == CN_LOSS_HOLDING ? 4 : 1) * l->peak, PERIOD_FRAMES);
-	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * ALL / frames);
+	length = period_length(l);
+	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * CN_LOSS_ALL / frames);
 	if (seeks_cause) {
 		if (frames >= length) {
 			find_cause(l, share);
@@ -116,7 +121,8 @@ bool cn_congestion_loss_update(
 	} else if (frames >= length) {
 		grow(l, share);
 		begin_period(l, stable);
-	} else if (l->retransmits > FRAMES_IGNORED + (uint64_t)length * share_tolerated(l) / ALL) {
+	} else if (l->retransmits >
+		   FRAMES_IGNORED + (uint64_t)length * share_tolerated(l) / CN_LOSS_ALL) {
 		reduce(l, least);
 		begin_period(l, seq);
 		return true;

@@ -25,6 +25,9 @@
 /** The smallest window that loss causes [frames]. */
 #define CN_LOSS_WINDOW_MIN 4u
 
+/** The share of all frames. */
+#define CN_LOSS_ALL 65536u
+
 enum cn_congestion_loss_state {
 	CN_LOSS_DEEP,    /**< the buffers are taken to hold the pipe, so the window keeps that */
 	CN_LOSS_HOLDING, /**< the window stays at the pipe, where an outage ends by itself */
@@ -32,7 +35,7 @@ enum cn_congestion_loss_state {
 	CN_LOSS_SHALLOW  /**< the pipe overflows a buffer, so the window may fall to its floor */
 };
 
-/** Shares are in units of 2^-16, and all else is in frames. */
+/** Shares are of CN_LOSS_ALL, and all else is in frames. */
 struct cn_congestion_loss {
 	uint32_t window;
 	uint32_t ceiling; /**< its upper bound */

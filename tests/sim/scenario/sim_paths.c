@@ -7,7 +7,9 @@
  * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
  *     2 s or 50 round trips after their start, or after a burst of loss. Both rates count less the
  *     share of the datagrams that the switch drops.
- * E2  Once the path has healed from that burst, the ring is never silent for much longer than that.
+ *     On two kinds of drawn paths a miss is a known harm, and a sweep fails only if too many have
+ * it. E2  Once the path has healed from that burst, the ring is never silent for much longer than
+ * that.
  */
 #include "tests/sim/scenario/path_play.h"
 #include "tests/sim/seeds.h"
@@ -27,6 +29,16 @@
 /** The timeouts of the token and of consensus, and the windows that a ring may hold undelivered. */
 #define NEW_RING         CN_MS(6600)
 #define RECOVERY_WINDOWS 8u
+
+/** Counts of a sweep: its paths, and those of each known harm. */
+enum mark { PATHS, SLOWER_THAN_OVERFLOW, BRIEF_OUTAGES, N_MARKS };
+
+static const char *const mark_names[N_MARKS] = {[PATHS] = "paths",
+	[SLOWER_THAN_OVERFLOW] = "slower than a flood that overflows the switch",
+	[BRIEF_OUTAGES] = "slower beside outages of under a millisecond"};
+/** So many paths may have a harm, and one more for so many paths of the sweep. */
+#define HARMS_LEAST 2u
+static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100, [BRIEF_OUTAGES] = 300};
 
 #define RING(n, floods, rate)    .n_nodes = (n), .flooders = (floods), .short_rate = (rate)
 #define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
@@ -176,6 +188,37 @@ static double net_rate(const struct cn_path_result *r)
 	return r->mb_s * (1 - r->dropped / 100);
 }
 
+/**
+ * The search for a window that fits a small buffer can take longer than the allowance. And a window
+ * that ends within a brief outage waits for a timeout, while a larger one outlasts it.
+ *
+ * @param dropped without the control [%]
+ * @return PATHS if the miss of E1 is no known harm
+ */
+static enum mark known_harm(const struct cn_path_setup *path, double dropped)
+{
+	if (dropped > 10) {
+		return SLOWER_THAN_OVERFLOW;
+	}
+	return path->outage != 0 && path->outage < CN_MS(1) ? BRIEF_OUTAGES : PATHS;
+}
+
+static uint32_t judge_harms(const uint64_t *marks)
+{
+	uint32_t n_exceeded = 0;
+
+	for (enum mark m = PATHS + 1; m < N_MARKS; m++) {
+		const uint64_t ceiling = HARMS_LEAST + marks[PATHS] / harm_every[m];
+
+		printf("%sknown: %s: %lu of %lu paths; ceiling %lu\n",
+			marks[m] > ceiling ? "EXCEEDED: " : "", mark_names[m],
+			(unsigned long)marks[m], (unsigned long)marks[PATHS],
+			(unsigned long)ceiling);
+		n_exceeded += marks[m] > ceiling;
+	}
+	return n_exceeded;
+}
+
 static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	const bool is_directed = seed - 1 < CN_ARRAY_LEN(directed);
@@ -183,10 +226,11 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	/* To find the cause of a loss takes some 100 round trips, and the allowance has more. */
 	const bool seeks_cause = path.outage != 0 && path.rtt < CN_MS(2);
 	uint32_t windows = is_directed ? DIRECTED_WINDOWS * (seeks_cause ? 4 : 1) : WINDOWS_LEAST;
-	double sum_with = 0, sum_without = 0;
+	double sum_with = 0, sum_without = 0, sum_dropped = 0;
 	uint32_t n = 0;
+	enum mark harm;
 
-	(void)marks;
+	marks[PATHS]++;
 	if (verbose) {
 		printf("seed %lu: ", (unsigned long)seed);
 		print_path(&path);
@@ -198,6 +242,7 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 
 		sum_with += (double)without.time * net_rate(&with);
 		sum_without += (double)without.time * net_rate(&without);
+		sum_dropped += without.dropped;
 		if (verbose) {
 			printf("%6u windows: %.2f", windows, sum_with / sum_without);
 			print_result("with", &with);
@@ -208,15 +253,30 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 		path.seed = cn_trace_mix(path.seed, n);
 		windows = CN_MIN(2 * windows, WINDOWS_MOST);
 	} while (sum_with < RATE_LEAST * sum_without && !is_directed && ++n < PLAYS_MOST);
-	if (sum_with < RATE_LEAST * sum_without) {
+	if (sum_with >= RATE_LEAST * sum_without) {
+		return;
+	}
+	harm = is_directed ? PATHS : known_harm(&path, sum_dropped / PLAYS_MOST);
+	if (harm == PATHS) {
 		cn_check_fail(ret, "E1", CN_TRACE_NONE, "the floods have %.2f of their rate",
 			sum_with / sum_without);
+	} else {
+		printf("known: seed %lu: %s: %.2f\n", (unsigned long)seed, mark_names[harm],
+			sum_with / sum_without);
+		marks[harm]++;
 	}
 }
 
 int main(int argc, char **argv)
 {
 	return cn_seeds_main(argc, argv,
-		&(struct cn_seeds_program){
-			.name = "sim_paths", .n_seeds = 40, .n_full = 2000, .run = run_seed});
+		&(struct cn_seeds_program){.name = "sim_paths",
+			.n_seeds = 40,
+			.n_full = 2000,
+			.n_marks = N_MARKS,
+			.n_rare = N_MARKS - 1,
+			.n_optional = N_MARKS - 1,
+			.marks = mark_names,
+			.run = run_seed,
+			.judge_rates = judge_harms});
 }

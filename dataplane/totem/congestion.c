@@ -171,6 +171,11 @@ static void update_base(struct cn_congestion *c, const struct sample *s, uint32_
 	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, most) : hop;
 	c->n_late = s->is_rotation == c->was_rotation ? c->n_late : 0;
 	c->was_rotation = s->is_rotation;
+	/* Release 0.8.0 ends a drain too early to confirm a jump, and the old base would starve us.
+	 */
+	if (!s->is_empty && c->n_late >= 2 && c->rotation_drains) {
+		c->base_hop = cn_ns_min(c->late_hop, most);
+	}
 	c->late_hop = c->n_late != 0 ? cn_ns_min(c->late_hop, hop) : hop;
 	c->worst_hop = CN_MAX(c->n_late != 0 ? c->worst_hop : 0, s->timed_out ? 0 : hop);
 	c->n_late = s->is_empty ? c->n_late + 1 : 0;

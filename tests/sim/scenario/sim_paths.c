@@ -197,7 +197,7 @@ static double net_rate(const struct cn_path_result *r)
  */
 static enum mark known_harm(const struct cn_path_setup *path, double dropped)
 {
-	if (dropped > 10) {
+	if (dropped > 1) {
 		return SLOWER_THAN_OVERFLOW;
 	}
 	return path->outage != 0 && path->outage < CN_MS(1) ? BRIEF_OUTAGES : PATHS;

@@ -104,8 +104,8 @@ static const struct play {
 	{passes, {3, CN_FLOOD_OWN, 3000, SLOW_HOSTS, .n_short = 1, .flood_len = 1000000}},
 	{passes, {2, CN_FLOOD_OWN, 300, SLOW_HOSTS, .n_short = 1500, .flood_len = 30000}},
 	{as_uncontrolled, {2, CN_FLOOD_OWN, 16000, LINKS(50000, 1000, 64 * KIB), .rtt = CN_MS(1)}},
-	{as_uncontrolled, {3, CN_FLOOD_ALL, 160000, LINKS(10000, 1000, 128 * KIB),
-				  .rtt = CN_US(500), .n_short = 1}},
+	{as_uncontrolled, {3, CN_FLOOD_ALL, 160000, LINKS(10000, 1000, 128 * KIB), .rtt = CN_MS(1),
+				  .n_short = 1}},
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 40000, SLOW_PORTS, .rtt = CN_MS(3)}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},

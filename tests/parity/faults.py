@@ -36,9 +36,14 @@ def outage(nodes, seconds, times=1, apart=5):
         for turn in range(times):
             hosts.sleep(apart if turn else 0)
             hosts.unplug(*nodes)
+            begin = time.time()
             hosts.sleep(seconds)
             if seconds >= LONG:
                 hosts.check_service()
+                if hosts.has_device and ARBITER not in nodes:
+                    hosts.figures[harms.NO_ECHO] = max(
+                        harms.no_echo(hosts.output(node, "device").read_text(), begin)
+                        for node in nodes)
             hosts.plug(*nodes)
     return fault
 

@@ -2,6 +2,7 @@
 """What users got during a fault, from the lines of witness.c, and when that is worse."""
 
 import collections
+import datetime
 import itertools
 import re
 
@@ -42,6 +43,12 @@ LATE_FACTOR = 1.25
 # both rings at once, but often tells the hearing node's clients one consensus timeout late. They
 # keep their old quorum meanwhile, so that time belongs to Corosync's two quorums, if it has any.
 TOLD_LATE = "told late [s]"
+
+# From an outage until the node's quorum device misses an echo of its arbiter. The node delivers
+# nothing until then, on either daemon. The device asks at an interval, so that takes one or two of
+# them, as the play's boot decides. Coronet's messages may wait longer by as much as its device has
+# taken longer, up to one interval [s].
+NO_ECHO, ECHO_INTERVAL = "device gives up after [s]", 8
 
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
@@ -118,6 +125,16 @@ def told_late(events, begin):
     return max(first.values(), default=0) - min(first.values(), default=0)
 
 
+def no_echo(log, begin):
+    """From `begin` to the first echo that a device's log reports as missed since; 0 if none.
+
+    The log has whole seconds of the local time, and no year."""
+    start = datetime.datetime.fromtimestamp(int(begin))
+    delays = ((datetime.datetime.strptime(clock, "%H:%M:%S") - start).seconds
+              for clock in re.findall(r"([\d:]{8}) error +Server didn't send echo reply", log))
+    return min((delay for delay in delays if delay < 3600), default=0)
+
+
 def takeover(events, node, n_nodes):
     """The times from the others' first ring without the node to what then happens, if it does."""
     def first(kind, is_own, test=lambda *_: True):
@@ -134,6 +151,9 @@ def worse(coronet, corosync, early_by=0):
     """The harms of which Coronet has more. A return that is early_by seconds sooner is none."""
     if both := corosync.get("two quorums [s]"):
         corosync = corosync | {"two quorums [s]": both + corosync.get(TOLD_LATE, 0)}
+    if coronet.get(NO_ECHO) and corosync.get(NO_ECHO):
+        later = min(max(coronet[NO_ECHO] - corosync[NO_ECHO], 0), ECHO_INTERVAL)
+        coronet = coronet | {WAIT: coronet.get(WAIT, 0) - later}
     more = [harm for harm, margin in HARMS.items()
             if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
     more += [delay for delay, margin in DELAYS.items()

@@ -14,6 +14,7 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+import time
 import types
 
 import harness  # noqa: F401
@@ -55,6 +56,22 @@ def told_late():
     expect_verdicts(ROW(), ("ok", {BOTH: 19}, {BOTH: 15} | late),
                     ("Unsafe", {BOTH: 21}, {BOTH: 15} | late),
                     ("Unsafe", {BOTH: 19} | late, {BOTH: 15}), ("Unsafe", {BOTH: 3}, late))
+
+
+def no_echo():
+    """Messages may wait longer only by as much as the device has, and by one interval at most."""
+    def figures(wait, device):
+        return {harms.WAIT: wait, harms.NO_ECHO: device}
+
+    log = "".join(f"Jan 04 {clock} error   Server didn't send echo reply message on time\n"
+                  for clock in ("23:59:30", "00:00:06", "00:00:30"))
+    begin = time.mktime((2001, 1, 3, 23, 59, 51, 0, 0, -1))
+    expect_equal("the delays", [harms.no_echo(log, begin + s) for s in (0, 60)], [15, 0])
+    early = figures(9, 9)
+    expect_verdicts(ROW(), ("ok", figures(16, 16), early), ("ok", figures(15, 9), figures(16, 16)),
+                    ("Failed", figures(16, 9), early), ("Failed", figures(23, 16), early),
+                    ("Failed", figures(24, 24), early), ("Failed", figures(16, 16), figures(9, 0)),
+                    ("Failed", figures(16, 16) | DROPPED, early))
 
 
 def by_chance():
@@ -119,5 +136,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", help="parts whose names contain this text")
     checks.run_parts([(part.__name__, part)
-                      for part in (no_ring, told_late, by_chance, repeats, crashes, paced)],
+                      for part in (no_ring, told_late, no_echo, by_chance, repeats, crashes,
+                                   paced)],
                      parser.parse_known_args()[0].only)

@@ -12,7 +12,7 @@
 #define VISITS_MIN 3u
 /** The 2 ms of a long path, for one hop. */
 #define HOP_LONG CN_MS(1)
-/** From this base on, even an overflow leaves the window fixed. */
+/** From this base on, the search for a smaller window costs more than an overflow. */
 #define BASE_VERY_LONG CN_MS(10)
 /** What members that sleep add to a hop. */
 #define HOP_NOISE CN_US(250)
@@ -236,15 +236,13 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 
 /**
  * Does the fixed window overflow a buffer? Then much is lost from a flood's start on; heavy loss
- * that begins later has another cause, as has background loss. On a very long path the search for a
- * better window would cost more than the overflow.
+ * that begins later has another cause, as has background loss.
  */
-static bool overflows_long_path(const struct cn_totem *t, const struct sample *s)
+static bool overflows_long_path(const struct cn_totem *t)
 {
 	const struct cn_congestion_loss *loss = &t->congestion.loss;
 
-	return t->congestion.base_hop * s->hops < BASE_VERY_LONG &&
-	       t->ring->stable - loss->from < 4 * loss->ceiling &&
+	return t->ring->stable - loss->from < 4 * loss->ceiling &&
 	       loss->retransmits >
 		       loss->ceiling / 2 + 8 * loss->ceiling * loss->background / CN_LOSS_ALL;
 }
@@ -260,11 +258,12 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 	}
 	update_base(c, s, t->ring->n_members);
-	if (was_long && overflows_long_path(t, s)) {
+	if (was_long && overflows_long_path(t) && c->base_hop * s->hops < BASE_VERY_LONG) {
 		c->has_overflowed = true;
 		c->loss.window = c->loss.ceiling / 2 + 1;
 	}
-	c->has_overflowed &= c->loss.window < c->loss.ceiling;
+	c->has_overflowed &=
+		c->loss.window < c->loss.ceiling && c->base_hop * s->hops < BASE_VERY_LONG;
 	c->is_long_path &= c->base_hop > HOP_LONG && !c->has_overflowed;
 	if (!c->is_long_path) {
 		/* The fixed window says nothing about this path, and could overflow it. */

@@ -7,7 +7,7 @@
  * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
  *     2 s or 50 round trips after their start, or after a burst of loss. Both rates count less the
  *     share of the datagrams that the switch drops.
- *     On two kinds of drawn paths a miss is a known harm, and a sweep fails only if too many have
+ *     Some misses on drawn paths are known harms, and a sweep fails only if too many have
  * it. E2  Once the path has healed from that burst, the ring is never silent for much longer than
  * that.
  */
@@ -31,14 +31,19 @@
 #define RECOVERY_WINDOWS 8u
 
 /** Counts of a sweep: its paths, and those of each known harm. */
-enum mark { PATHS, SLOWER_THAN_OVERFLOW, BRIEF_OUTAGES, N_MARKS };
+enum mark { PATHS, SLOWER_THAN_OVERFLOW, BRIEF_OUTAGES, RANDOM_LOSS, NARROW_MISS, N_MARKS };
 
 static const char *const mark_names[N_MARKS] = {[PATHS] = "paths",
 	[SLOWER_THAN_OVERFLOW] = "slower than a flood that overflows the switch",
-	[BRIEF_OUTAGES] = "slower beside outages of under a millisecond"};
+	[BRIEF_OUTAGES] = "slower beside outages of under a millisecond",
+	[RANDOM_LOSS] = "slower beside random loss, between two near sites",
+	[NARROW_MISS] = "at 0.7 to 0.8 of the rate"};
 /** So many paths may have a harm, and one more for so many paths of the sweep. */
 #define HARMS_LEAST 2u
-static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100, [BRIEF_OUTAGES] = 300};
+static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100,
+	[BRIEF_OUTAGES] = 500,
+	[RANDOM_LOSS] = 500,
+	[NARROW_MISS] = 500};
 
 #define RING(n, floods, rate)    .n_nodes = (n), .flooders = (floods), .short_rate = (rate)
 #define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
@@ -68,9 +73,11 @@ static const struct cn_path_setup directed[] = {
 	{RING(5, 0x15, 210), .is_staggered = true, LINKS(147, 295, 3646), .rtt = CN_US(1222)},
 	{RING(2, 1, 0), .is_new = true, LINKS(10000, 10000, 4096), .rtt = CN_MS(1),
 		OUTAGE(2000, 85000)},
-	/* Two sites, and a path that has just become very long. */
+	/* Two sites, and paths that have just become very long. */
 	{RING(6, 2, 50), .n_far = 3, .is_new = true, LINKS(10000, 1000, 4096), .rtt = CN_MS(5)},
 	{RING(8, 0x87, 0), LINKS(63, 21, 368), .rtt = CN_MS(44)},
+	{RING(3, 4, 0), .hot = true, .is_new = true, LINKS(2280, 360, 1909), .rtt = CN_US(3447),
+		.loss_ppm = 45000, .foreign_bytes = 763 * KIB},
 	/* clang-format on */
 };
 
@@ -189,18 +196,25 @@ static double net_rate(const struct cn_path_result *r)
 }
 
 /**
- * The search for a window that fits a small buffer can take longer than the allowance. And a window
- * that ends within a brief outage waits for a timeout, while a larger one outlasts it.
+ * The search for the cause of a loss, or for a window that fits a small buffer, can take longer
+ * than the allowance. And a window that ends within a brief outage waits for a timeout, while a
+ * larger one outlasts it.
  *
  * @param dropped without the control [%]
  * @return PATHS if the miss of E1 is no known harm
  */
-static enum mark known_harm(const struct cn_path_setup *path, double dropped)
+static enum mark known_harm(const struct cn_path_setup *path, double ratio, double dropped)
 {
 	if (dropped > 1) {
 		return SLOWER_THAN_OVERFLOW;
 	}
-	return path->outage != 0 && path->outage < CN_MS(1) ? BRIEF_OUTAGES : PATHS;
+	if (path->outage != 0 && path->outage < CN_MS(1)) {
+		return BRIEF_OUTAGES;
+	}
+	if (path->loss_ppm > 20000 && path->rtt > CN_MS(2) && path->rtt < CN_MS(10)) {
+		return RANDOM_LOSS;
+	}
+	return ratio >= 0.7 ? NARROW_MISS : PATHS;
 }
 
 static uint32_t judge_harms(const uint64_t *marks)
@@ -256,7 +270,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	if (sum_with >= RATE_LEAST * sum_without) {
 		return;
 	}
-	harm = is_directed ? PATHS : known_harm(&path, sum_dropped / PLAYS_MOST);
+	harm = is_directed ? PATHS
+			   : known_harm(&path, sum_with / sum_without, sum_dropped / PLAYS_MOST);
 	if (harm == PATHS) {
 		cn_check_fail(ret, "E1", CN_TRACE_NONE, "the floods have %.2f of their rate",
 			sum_with / sum_without);

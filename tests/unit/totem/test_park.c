@@ -7,6 +7,7 @@
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/seq.h"
+#include "tests/sim/mutants.h"
 #include "tests/unit/totem/token_bed.h"
 
 #include <stdlib.h>
@@ -534,7 +535,21 @@ static void congestion__a_long_path_ends__the_window_starts_small(void **state)
 	assert_int_equal(stats(HOLDER)->congestion_window, 17);
 }
 
-int main(void)
+static void congestion__a_flood_finds_its_path_long__the_window_doubles(void **state)
+{
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	node(HOLDER)->ring->cbl = 1000;
+	cn_congestion_round(node(HOLDER)->t, 2, CN_US(100), false);
+	for (uint32_t i = 0; i < 8; i++) {
+		assert_int_equal(stats(HOLDER)->congestion_window, 17);
+		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(10), false);
+	}
+	assert_int_equal(stats(HOLDER)->congestion_window, 34);
+}
+
+/* With the name of a mutant and of a test, it runs that test with that fault. */
+int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(packet__not_of_this_ring__dropped),
@@ -559,8 +574,15 @@ int main(void)
 		TEST(congestion__answers_within_a_step__the_window_opens),
 		TEST(congestion__late_answers__only_many_or_for_long_make_a_long_path),
 		TEST(congestion__late_answers_that_vary__make_no_long_path),
+		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
 	};
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

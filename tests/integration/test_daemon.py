@@ -400,6 +400,26 @@ def hung(args):
     return said[0][1]
 
 
+def hung_and_paused(args):
+    """The command also ends if it is itself stopped and continued, again and again."""
+    def has_ended():
+        command.send_signal(signal.SIGSTOP)
+        time.sleep(0.1)
+        command.send_signal(signal.SIGCONT)
+        time.sleep(0.4)
+        return command.poll() is not None
+
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
+        run.up(1)
+        run.cluster.nodes[1].daemon.send_signal(signal.SIGSTOP)
+        command = run.cluster.popen(1, [f"{args.build}/apps/coronet/coronet", "status"],
+                                    stderr=subprocess.DEVNULL)
+        vsrun.wait_for(has_ended, 20, "the command does not end")
+        run.cluster.kill(1)
+    if command.returncode != 2:
+        raise vsrun.Failed(f"it ended with {command.returncode}")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     # A sanitizer does not bear a limit on the address space.
@@ -418,7 +438,8 @@ def main():
         ("a log that hangs", log_hangs),
         ("in the background", in_background),
         ("under a strict umask", strict_umask),
-        ("status of a daemon that hangs", hung)])
+        ("status of a daemon that hangs", hung),
+        ("the same while the command is paused", hung_and_paused)])
 
 
 if __name__ == "__main__":

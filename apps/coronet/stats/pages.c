@@ -10,6 +10,7 @@
 #include "rings/base/bits.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -64,6 +65,12 @@ int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen)
 	/* A daemon that says no may have hung up already: its answer can be read all the same. */
 	int sent = cn_attach_send(fd, &hello, sizeof hello, NULL, 0);
 	(void)sent;
+	/* The socket's timeout begins anew whenever this process is stopped and continued. */
+	if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_S * 1000) == 0) {
+		(void)close(fd);
+		(void)snprintf(errbuf, errlen, "the daemon is not responding: timed out");
+		return -EAGAIN;
+	}
 	return cn_pages_receive(fd, ret, errbuf, errlen);
 }
 

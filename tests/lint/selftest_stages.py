@@ -198,8 +198,9 @@ def known_failures(clone):
     resume = "tests/run --full --resume --suite parity"
     status, text, started = clone.run(resume, parity=ROW_FAILS.format("wrong"), vm="exit 1")
     expect((status, sorted(started), listed()), (1, ["parity", "vm"], "never"), text)
-    interrupt = ("until grep -q 'test_d.py.known' out/long-forms.txt; do sleep 0.1; done; "
-                 "kill $PPID; sleep 60")
+    # Any thread of the runner may get the signal. Here it is the newest, and not the main one.
+    interrupt = ("until grep -q 'test_d.py.known' out/long-forms.txt; do sleep 0.1; done; sleep 1; "
+                 "kill $(ls -U /proc/$PPID/task | tail -1); sleep 60")
     status, text, started = clone.run(resume, parity=ROW_FAILS.format("late"), vm=interrupt)
     expect((status, sorted(started), listed()), (130, ["parity", "vm"], "never"), text)
     for wanted, n_passed in ((["vm"], 2), ([], 0)):  # the build is a check too

@@ -8,6 +8,7 @@ only the failures that tests/known_failures.txt lists neither passes nor fails.
 """
 
 import argparse
+import atexit
 import datetime
 import math
 import os
@@ -174,6 +175,20 @@ def run(args, title, selected, missing, report):
     return 1 if failed or (not_run and strict) or is_empty else 0
 
 
+def interrupt_on_signals():
+    """Makes SIGTERM and SIGHUP end the run as ^C does.
+
+    Python runs a handler only in the main thread. After a stop and SIGCONT, the kernel may give the
+    signal to another thread, and the main one would sleep until its check ends. So a timer wakes it
+    every second."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 1, 1)
+    atexit.register(signal.setitimer, signal.ITIMER_REAL, 0)  # SIGALRM would kill it while it exits
+
+
 def main():
     """Exit status as in the text at the top."""
     args = options()
@@ -184,9 +199,7 @@ def main():
     missing = "" if args.no_install else install_packages(selected, args.full)
     # Debian keeps ip, nft and the cluster's programs in sbin, which a user's PATH lacks.
     os.environ["PATH"] += ":/usr/sbin:/sbin"
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as it is under nohup
-        signal.signal(signal.SIGHUP, signal.default_int_handler)
+    interrupt_on_signals()
     path = os.path.join(args.out, "report.txt")
     try:
         os.makedirs(args.out, exist_ok=True)

@@ -47,7 +47,9 @@ def busy(args):
         done = run.cluster.run(1, ["strace", program(args, "group_busy")],
                                env={"ASAN_OPTIONS": "detect_leaks=0"})  # not under ptrace
     messages, allocations, locks = map(int, done.stdout.split())
-    made = re.search(r"^getppid.*?\n(.*)^getppid", done.stderr, re.S | re.M)[1].splitlines()
+    lines = re.search(r"^getppid.*?\n(.*)^getppid", done.stderr, re.S | re.M)[1].splitlines()
+    # strace notes signals too. After a stop, the kernel continues a poll() as restart_syscall().
+    made = [c for c in lines if not c.startswith(("--- ", "restart_syscall("))]
     # It wakes a daemon that has run out of work, and asks whether a silent one lives.
     others = [c for c in made if not re.match(r"write\(\d+, .*, 8\)|p?poll\(", c)]
     text = f"{messages} messages: {allocations} allocations, {locks} locks, {len(made)} calls"

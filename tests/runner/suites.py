@@ -331,7 +331,7 @@ STAGES = ((
     Suite("mutants", "ci", "the simulator must find deliberate protocol faults"),
     Suite("fuzz", "ci", "the corpora with blind mutations; libFuzzer with --full", (),
           run_fuzz, packages_full=("clang",)),
-    Suite("spin", "ci", "Promela models of replicas, leases and offers", ("spin",)),
+    Suite("spin", "ci", "Promela models of replicas, leases, offers and SAFE", ("spin",)),
     # In this stage it gets the CPU that the guests leave idle.
     Suite("tidy", "ci", "clang-format; the linters and the analyzers on new files", ("lint",),
           run_tidy),

@@ -10,6 +10,7 @@
  *
  * -DWITHOUT=RULE leaves a rule out. Without INVITATION every member may offer, and a side that has
  * several open offers must choose: it delivers them all, or with -DRESEND only the first.
+ * -DSAFE makes the offered message SAFE.
  */
 #define N      4
 #define HOLDER 1
@@ -20,6 +21,11 @@
 #define FRAME_FIRST  3 /* a member with an open offer takes the token only with that frame */
 #define DELIVER_OPEN 4 /* an offer that is still open after recovery is delivered */
 #define STAY_APART   5 /* a member whose offer may have been delivered takes no rival frame */
+#define KEEP         6 /* a member that has told that it has everything keeps a SAFE offer */
+#define KEEP_SENT    7 /* its sender owes it as soon as it has sent it in a recovery */
+#ifndef SAFE
+#define SAFE 0
+#endif
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -38,10 +44,16 @@ byte installed; /* set of those that have a new ring */
 byte delivered; /* set of the messages that anybody has delivered in this ring */
 byte resent;    /* set of the messages that their senders send in a later ring */
 byte behind;    /* set of the messages that somebody has delivered behind another offer */
+byte keeps;     /* set of the members that keep the guest's SAFE offer */
+byte bound;     /* set of those of a transitional configuration in which that was delivered */
 
 #define OPEN(i) (IN(offered, i) && !IN(has, i))
 /* The frame would end an offer that another member may have delivered. */
-#define REFUSES(i) (HAS(STAY_APART) && OPEN(i) && IN(owes, i) && frame != i)
+#define REFUSES(i) \
+	(HAS(STAY_APART) && \
+		((OPEN(i) && IN(owes, i) && frame != i) || (IN(keeps & ~has, i) && frame != GUEST)))
+/* A member of `side` sends the guest's SAFE offer, and no frame has its number. */
+#define CARRIES(side) (SAFE && (side & has) == 0 && (side & (keeps | (offered & BIT(GUEST)))) != 0)
 
 /* No message is delivered in one ring and sent again in the next (specification 1.4). */
 #define sent_once ((delivered & resent) == 0)
@@ -66,6 +78,12 @@ inline choose_subset(from, set)
 	}
 }
 
+inline keep(set)
+{
+	takers = set;
+	keeps = keeps | (HAS(KEEP) -> takers : takers & BIT(GUEST))
+}
+
 /* The members of `done` install a ring whose transitional configuration is `side`. */
 inline install()
 {
@@ -84,6 +102,12 @@ inline install()
 		:: else
 		fi
 	}
+	if
+	:: CARRIES(side) -> last = BIT(GUEST); bound = bound | side
+	:: else
+	fi;
+	/* If one member delivers a SAFE message, all of its configuration do (specification 7.1). */
+	assert((done & bound) == 0 || last == BIT(GUEST) || ((side & has) != 0 && frame == GUEST));
 	delivered = delivered | last;
 	for (i : 1 .. N) {
 		if
@@ -108,9 +132,16 @@ inline recover()
 	if
 	:: choose_subset(takers, done); /* it fails early */
 		has = has | done
+	:: CARRIES(side) -> /* it fails when the offer is sent, and some have told that they have all */
+		choose_subset(side, done);
+		keep(done | (HAS(KEEP_SENT) * side & BIT(GUEST)))
 	:: (side & has) == 0 || takers == side ->
 		has = has | takers;
 		owes = owes | side;
+		if
+		:: CARRIES(side) -> keep(side)
+		:: else
+		fi;
 		choose_subset(side, done);
 		if
 		:: done != 0 -> install()

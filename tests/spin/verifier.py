@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks a model of this folder with spin."""
 
+import argparse
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 
@@ -29,3 +31,16 @@ def is_as_expected(model, settings, assertion):
     verdict = ("violated" if assertion else "safe") if good else f"FAILED\n{report}"
     print(f"{model} {settings}".strip() + f": {verdict}; {states} states", flush=True)
     return good
+
+
+def check_cases(model, cases, description):
+    """The exit status of a script that has one form. A case is the settings, and how the assertion
+    begins that must fail, or None if the model is safe with them."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("--build", help="(not used)")
+    parser.add_argument("--full", action="store_true", help="(the same)")
+    parser.parse_args()
+    if shutil.which("spin") is None:
+        print("spin is not installed")
+        return 77
+    return int(sum(not is_as_expected(model, *case) for case in cases) != 0)

@@ -14,7 +14,10 @@ local M = {}
 local LITTLE_ENDIAN, BIG_ENDIAN = "\x70\xc0\x03", "\xc0\x70\x03" -- magic and version
 local TOKEN, MCAST, MERGE_DETECT, JOIN, COMMIT, HOLD_CANCEL = 0, 1, 2, 3, 4, 5
 -- Values of the header's `encapsulated` byte.
-local RECOVERY, PARKED, HANDOVER, HANDOVER_ASK, OPEN_OFFER = 1, 3, 5, 6, 7
+local RECOVERY, PARKED, OPEN_OFFER = 1, 3, 7
+-- Those of a frame that a parked holder has numbered.
+local PARKED_KINDS = {[PARKED] = {}, [4] = {}, [5] = {trailer = true}, [6] = {trailer = true},
+    [8] = {asks_all = true}, [9] = {asks_all = true, trailer = true}}
 local OFFER = 0x80 -- a flag of PARK
 local REMARKS = {[RECOVERY] = " recovery", [OPEN_OFFER] = " open offer"}
 local COMMIT_MEMBER_LEN = 24
@@ -65,7 +68,9 @@ local f = reader.fields("coronet.totem", "Totem", {
         {0x10, "rotate", "Sender wants the token to rotate"},
         {0x20, "handover", "Hands the token over"},
         {0x40, "relay", "Relays the token to the node that it lists"},
-        {0x80, "offer", "Offers a message as the next frame"}}},
+        {0x80, "offer", "Offers a message as the next frame"},
+        {0x100, "to_all", "Acknowledges to all members"},
+        {0x200, "safe", "The offered message is SAFE"}}},
     offer_len = {"uint32", "Length of the offered message"},
 })
 M.fields = f
@@ -98,7 +103,7 @@ local function trailer(r, tree, packet)
 end
 
 local function mcast(r, tree, packet, header)
-    local parked = header.subtype >= PARKED and header.subtype <= HANDOVER_ASK
+    local parked = PARKED_KINDS[header.subtype]
     local origin = r:add(tree, f.origin)
     local seq = r:add(tree, f.seq)
     r:add(tree, parked and f.stamp or f.sender_seq)
@@ -109,9 +114,9 @@ local function mcast(r, tree, packet, header)
         r:skip(4)
     end
     r:add(tree, f.guarantee)
-    packet:summarise(tree, "MCAST ring=%s seq=%d%s", ring, seq,
+    packet:summarise(tree, "MCAST ring=%s seq=%d%s%s", ring, seq,
         parked and (origin == header.node and " parked" or " accepted offer") or
-        REMARKS[header.subtype] or "")
+        REMARKS[header.subtype] or "", parked and parked.asks_all and ", asks all" or "")
 
     local frame = packing.frame(packet, ring, seq, header.node)
     if frame.first_seen ~= packet.pinfo.number then
@@ -122,7 +127,7 @@ local function mcast(r, tree, packet, header)
     else
         packing.dissect(r, header.parent, packet, frame)
     end
-    if parked and header.subtype >= HANDOVER then
+    if parked and parked.trailer then
         trailer(r, tree, packet)
     end
 end

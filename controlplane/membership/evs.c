@@ -154,7 +154,9 @@ uint32_t cn_evs_absorb(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
 	return highest;
 }
 
-void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
+/** @return the frame up to `last` that carries the offer behind the old ring's highest frame;
+ * ring->win.low if none does */
+static uint32_t find_offer(const struct cn_memb *m, const struct cn_ring *ring, uint32_t last)
 {
 	uint32_t seq;
 
@@ -163,9 +165,27 @@ void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
 
 		if (f != NULL && cn_open_offer_is_in(f) && carries_old(m, f, &seq) &&
 			seq == m->old->high_seq + 1) {
-			move_back(m, ring, at, seq);
-			return;
+			return at;
 		}
+	}
+	return ring->win.low;
+}
+
+void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last)
+{
+	const uint32_t at = find_offer(m, ring, last);
+
+	if (at != ring->win.low) {
+		move_back(m, ring, at, m->old->high_seq + 1);
+	}
+}
+
+void cn_evs_keep_offer(struct cn_memb *m, const struct cn_ring *ring)
+{
+	const uint32_t at = find_offer(m, ring, ring->high_seq);
+
+	if (at != ring->win.low) {
+		cn_open_offer_keep(m, cn_window_get(&ring->win, at));
 	}
 }
 

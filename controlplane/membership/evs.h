@@ -76,6 +76,10 @@ uint32_t cn_evs_absorb(struct cn_memb *m, struct cn_ring *ring, uint32_t last);
  */
 void cn_evs_absorb_offer(struct cn_memb *m, struct cn_ring *ring, uint32_t last);
 
+/** After an interrupted recovery and cn_evs_absorb(): keeps that offer, if it is owed. @role
+ * control */
+void cn_evs_keep_offer(struct cn_memb *m, const struct cn_ring *ring);
+
 /**
  * Fills the install object of the recovered ring. The old ring (m->old) goes with it.
  *

@@ -10,6 +10,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/memb_in.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/open_offer.h"
 #include "controlplane/membership/proposed.h"
 #include "controlplane/membership/ring_seq.h"
 #include "rings/base/assert.h"
@@ -360,6 +361,7 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 	cn_assert(ev->ring != NULL && m->old == NULL);
 	cn_assert(cn_ring_id_equal(&ev->ring->id, &m->old_id));
 	m->old = ev->ring;
+	cn_open_offer_begin(m);
 	m->foreign = 0;
 	cn_memb_saw_seq(m, m->old->seen_ring_seq);
 	suspects_add(m);

@@ -9,6 +9,7 @@
 #include "controlplane/membership/hearing.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/membership/proc_set.h"
+#include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
 
@@ -64,15 +65,25 @@ struct cn_memb_recovery {
 	uint32_t flag_count;     /**< tokens in a row with retrans_flg 0 */
 	uint32_t install_seq;    /**< token's seq at the second of these */
 	uint32_t rotations;      /**< tokens in a row whose aru covers install_seq */
-	bool offer_unsent;       /**< our open offer is still to be sent; `backlog` counts it */
+	bool offer_unsent;       /**< the open offer is still to be sent; `backlog` counts it */
 	bool offer_owed;         /**< an earlier attempt may have delivered it; open_offer.h */
-	bool originated;         /**< as representative: the first token has been sent */
-	bool flag_set;           /**< we have set the token's retrans_flg */
-	uint32_t flag_seq;       /**< token's seq when it last came with a flag set by others */
-	uint32_t flag_idle;      /**< tokens in a row with such a flag and that seq */
-	bool complete;           /**< the ring is to be installed when the core's call ends */
+	bool has_all;       /**< we have told the others that we have all that was sent again */
+	bool originated;    /**< as representative: the first token has been sent */
+	bool flag_set;      /**< we have set the token's retrans_flg */
+	uint32_t flag_seq;  /**< token's seq when it last came with a flag set by others */
+	uint32_t flag_idle; /**< tokens in a row with such a flag and that seq */
+	bool complete;      /**< the ring is to be installed when the core's call ends */
 	uint64_t known[CN_WINDOW_SLOTS /
 		       64]; /**< bit: old seq (mod its size) came in this recovery */
+};
+
+/** The old ring's open offer, as the frame that recovery sends; open_offer.h. */
+struct cn_memb_offer {
+	uint32_t seq;
+	uint32_t sender; /**< node id */
+	bool kept;       /**< it is SAFE, and an interrupted recovery has carried it */
+	uint32_t len;    /**< 0: there is none */
+	uint8_t frame[CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT + CN_OFFER_MAX]; /**< [len] */
 };
 
 /** One instance. */
@@ -118,6 +129,7 @@ struct cn_memb {
 	struct cn_ring
 		*old; /**< frames and counters of old_id; NULL: in OPERATIONAL, or at first */
 	struct cn_proc_set owed; /**< senders whose frames of old_id are owed past a hole; evs.h */
+	struct cn_memb_offer offer; /**< while there is `old` */
 
 	cn_ns send_at; /**< when a JOIN is to be sent; for all timers CN_NEVER: not running */
 	cn_ns join_at;

@@ -8,48 +8,77 @@
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 
-/** Bytes ahead of the message: the headers of both rings, and the packet's. */
-#define HEADERS (2 * CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT)
+#include <string.h>
+
+void cn_open_offer_begin(struct cn_memb *m)
+{
+	const struct cn_offer *own = &m->old->offer;
+	const uint32_t me = m->conf.totem.me;
+	const uint16_t len = (uint16_t)own->len;
+	const struct cn_mcast_hdr h = {.nodeid = me,
+		.system_from = me,
+		.ring = m->old_id,
+		.seq = own->seq,
+		.guarantee = own->safe};
+	struct cn_memb_offer *offer = &m->offer;
+	size_t at;
+
+	*offer = (struct cn_memb_offer){.seq = own->seq, .sender = me};
+	if (own->state != CN_OFFER_OPEN) {
+		return;
+	}
+	at = cn_wire_mcast_encode(&h, offer->frame, sizeof offer->frame);
+	at += cn_pack_wire_encode(offer->frame + at, 0, 0, &len, 1);
+	cn_assert(at + len <= sizeof offer->frame);
+	offer->frame[CN_PACKET_KIND_AT] = CN_WIRE_OPEN_OFFER;
+	memcpy(offer->frame + at, own->message, len);
+	offer->len = (uint32_t)at + len;
+}
 
 bool cn_open_offer_exists(const struct cn_memb *m)
 {
-	return m->old != NULL && m->old->offer.state == CN_OFFER_OPEN &&
-	       m->old->offer.seq == m->old->high_seq + 1;
+	return m->old != NULL && m->offer.len != 0 && m->offer.seq == m->old->high_seq + 1;
 }
 
 bool cn_open_offer_is_owed(const struct cn_memb *m)
 {
-	return cn_open_offer_exists(m) && cn_proc_set_has(&m->owed, m->conf.totem.me);
+	return cn_open_offer_exists(m) &&
+	       (m->offer.kept || cn_proc_set_has(&m->owed, m->conf.totem.me));
 }
 
 bool cn_open_offer_is_refuted(const struct cn_memb *m, const struct cn_mcast_hdr *h)
 {
-	return cn_seq_lte(m->old->offer.seq, h->seq) && h->nodeid != m->conf.totem.me;
+	return cn_seq_lte(m->offer.seq, h->seq) && h->nodeid != m->offer.sender;
+}
+
+void cn_open_offer_keep(struct cn_memb *m, const struct cn_frame *f)
+{
+	const uint32_t len = f->total - CN_WIRE_MCAST_LEN;
+	struct cn_mcast_hdr h;
+
+	if (cn_wire_inner_decode(f->data, f->total, &h) != CN_OK || h.guarantee == 0 ||
+		len > sizeof m->offer.frame) {
+		return;
+	}
+	if (h.nodeid == m->conf.totem.me || m->r.has_all) {
+		m->offer = (struct cn_memb_offer){
+			.seq = h.seq, .sender = h.nodeid, .kept = true, .len = len};
+		cn_frame_copy(f, CN_WIRE_MCAST_LEN, m->offer.frame, len);
+	}
 }
 
 struct cn_frame *cn_open_offer_frame(struct cn_memb *m)
 {
-	const struct cn_offer *offer = &m->old->offer;
 	const uint32_t me = m->conf.totem.me;
-	const uint16_t len = (uint16_t)offer->len;
-	const struct cn_mcast_hdr outer = {
+	const struct cn_mcast_hdr h = {
 		.nodeid = me, .system_from = me, .ring = m->ring_id, .recovery = true};
-	const struct cn_mcast_hdr inner = {
-		.nodeid = me, .system_from = me, .ring = m->old_id, .seq = offer->seq};
-	struct cn_frame *f = m->ops->frame_alloc(m->env, HEADERS + len);
-	uint8_t head[HEADERS];
-	size_t at;
+	struct cn_frame *f = m->ops->frame_alloc(m->env, CN_WIRE_MCAST_LEN + m->offer.len);
 
 	if (f == NULL) {
 		return NULL;
 	}
-	at = cn_wire_mcast_encode(&outer, head, sizeof head);
-	at += cn_wire_mcast_encode(&inner, head + at, sizeof head - at);
-	at += cn_pack_wire_encode(head + at, 0, 0, &len, 1);
-	cn_assert(at == sizeof head);
-	head[CN_WIRE_MCAST_LEN + CN_PACKET_KIND_AT] = CN_WIRE_OPEN_OFFER;
 	f->refs = 1;
-	cn_frame_fill(f, 0, head, sizeof head);
-	cn_frame_fill(f, sizeof head, offer->message, len);
+	(void)cn_wire_mcast_encode(&h, f->data, f->len); /* its length is known */
+	cn_frame_fill(f, CN_WIRE_MCAST_LEN, m->offer.frame, m->offer.len);
 	return f;
 }

@@ -12,13 +12,20 @@
  * The sender then *owes* the offer. It must neither send the message again nor deliver it at
  * another position. So it takes no other frame from that number on, and if a later recovery brings
  * one, it installs a ring of its own first.
+ *
+ * If one member delivers a SAFE offer, all that came along must, also if they lose its sender. So
+ * whoever has told an interrupted recovery that it has everything *keeps* a SAFE offer, and owes
+ * it like its sender. The sender cannot know who has, so it owes a SAFE offer once it has sent it.
  */
 #ifndef CN_OPEN_OFFER_H
 #define CN_OPEN_OFFER_H
 
 #include "controlplane/membership/memb_state.h"
 
-/** @return true if our offer on the old ring is still open. @role control */
+/** The data plane has given m->old up: takes over our offer, if that is open. @role control */
+void cn_open_offer_begin(struct cn_memb *m);
+
+/** @return true if our offer on the old ring, or one that we keep, is still open. @role control */
 bool cn_open_offer_exists(const struct cn_memb *m);
 
 /** @return true if it is, and an earlier recovery may have delivered it. @role control */
@@ -26,12 +33,20 @@ bool cn_open_offer_is_owed(const struct cn_memb *m);
 
 /**
  * @param h a frame of the old ring
- * @return true if it shows that our open offer was not accepted
+ * @return true if it shows that the open offer was not accepted
  * @role control
  */
 bool cn_open_offer_is_refuted(const struct cn_memb *m, const struct cn_mcast_hdr *h);
 
-/** @return the recovery frame that carries our open offer; NULL: no memory. @role control */
+/**
+ * Keeps the offer that an interrupted recovery has brought, if we owe it from now on.
+ *
+ * @param f the recovery frame with the offer that follows the old ring's highest frame; lent
+ * @role control
+ */
+void cn_open_offer_keep(struct cn_memb *m, const struct cn_frame *f);
+
+/** @return the recovery frame that carries the open offer; NULL: no memory. @role control */
 struct cn_frame *cn_open_offer_frame(struct cn_memb *m);
 
 /**

@@ -307,6 +307,7 @@ static void op_recovery_visit(void *env, struct cn_token *tok)
 	}
 	if (r->rotations == 1) {
 		/* The others are about to learn that we have all that was sent again: see evs.h. */
+		r->has_all = true;
 		m->owed = r->trans;
 		bool fits = cn_proc_set_unite(&m->owed, &r->owed);
 		cn_assert(fits);
@@ -493,6 +494,7 @@ static void install(struct cn_memb *m)
 static void abandon(struct cn_memb *m, struct cn_ring *ring)
 {
 	(void)cn_evs_absorb(m, ring, ring->high_seq); /* it does not matter where they ended */
+	cn_evs_keep_offer(m, ring);
 	cn_memb_out_bury(m, ring);
 	m->ops->install_free(m->env, m->r.install);
 	m->r.install = NULL;

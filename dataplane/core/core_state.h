@@ -106,13 +106,19 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 /**
  * Does the outbox wait for the next step? A client in the poll thread gets a message only when the
  * step ends, and sending takes half as long as a hop. In a ring of two, an accepted offer's frame
- * only returns the message to its sender, so the client goes first.
+ * only returns the message to its sender, so the client goes first. But a SAFE message waits for
+ * the answer to that frame.
  */
 static inline bool defers_outbox(const struct cn_core *c)
 {
-	return c->totem_stats->offers_accepted != c->offers_before && c->conf.send_first &&
-	       c->n_outbox == 1 && cn_totem_ring(c->totem) != NULL &&
-	       cn_totem_ring(c->totem)->n_members == 2;
+	const struct cn_ring *r;
+
+	if (c->totem_stats->offers_accepted == c->offers_before || !c->conf.send_first ||
+		c->n_outbox != 1) {
+		return false;
+	}
+	r = cn_totem_ring(c->totem);
+	return r != NULL && r->n_members == 2 && r->high_delivered == r->high_seq;
 }
 
 /** Tells the transport what the members do with several links. */

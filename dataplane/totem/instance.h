@@ -143,6 +143,12 @@ static inline bool cn_instance_is_hot(const struct cn_totem *t)
 	return (t->ring->limits.features & CN_FEATURE_HOT) != 0;
 }
 
+/** @return true if the running ring is hot, and all its members know the short path for SAFE. */
+static inline bool cn_instance_has_hot_safe(const struct cn_totem *t)
+{
+	return (t->ring->limits.features & CN_FEATURE_HOT_SAFE) != 0;
+}
+
 /** Notes a sign of life: a frame that is new, or the token at our own visit. */
 static inline void cn_instance_seen(struct cn_totem *t, uint32_t from, cn_ns now)
 {

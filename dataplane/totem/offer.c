@@ -16,13 +16,14 @@ static bool is_up_to_date(const struct cn_totem *t)
 	return t->ring->aru == t->park.seq && t->ring->high_seq == t->park.seq;
 }
 
-/** A SAFE message waits for a round anyway, and a half-sent one has to go on in our own frames. */
+/** An older holder would number a SAFE message as AGREED. A half-sent one has to go on in our own
+ * frames. */
 static bool qualifies(const struct cn_totem *t, const struct cn_out *out)
 {
 	uint32_t len = out->head_len + out->body_len;
 
-	return !out->safe && t->tx[CN_OUT_NORMAL].off == 0 && len <= CN_OFFER_MAX &&
-	       CN_PARK_WIRE_OFFER_BYTES(len) <= t->conf.mcast_max;
+	return (!out->safe || cn_instance_has_hot_safe(t)) && t->tx[CN_OUT_NORMAL].off == 0 &&
+	       len <= CN_OFFER_MAX && CN_PARK_WIRE_OFFER_BYTES(len) <= t->conf.mcast_max;
 }
 
 bool cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
@@ -36,12 +37,13 @@ bool cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
 	}
 	offer->state = CN_OFFER_OPEN;
 	offer->seq = t->park.seq + 1;
+	offer->safe = out->safe;
 	offer->len = out->head_len + out->body_len;
 	memcpy(offer->message, out->head, out->head_len);
 	if (out->body_len != 0) {
 		memcpy(offer->message + out->head_len, out->body, out->body_len);
 	}
-	m->flags |= CN_PARK_OFFER;
+	m->flags |= CN_PARK_OFFER | (out->safe ? CN_PARK_SAFE : 0);
 	m->offer = offer->message;
 	m->offer_len = offer->len;
 	t->stats.offers++;
@@ -63,14 +65,14 @@ static bool may_accept(const struct cn_totem *t, const struct cn_park_packet *m,
 void cn_offer_receive(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
 {
 	cn_assert(t->park.state == CN_PARK_HERE);
-	if (!may_accept(t, m, now) ||
-		!cn_send_offered(t, &t->park.seq, m->nodeid, m->offer, m->offer_len)) {
+	if (!may_accept(t, m, now) || !cn_send_offered(t, &t->park.seq, m)) {
 		return;
 	}
 	cn_park_stamp_frames(t, 1, now);
 	cn_park_pass(t, false, now);
 	cn_assert(t->park.state == CN_PARK_ELSEWHERE && t->park.handover.target == m->nodeid);
 	t->stats.offers_accepted++;
+	t->stats.safe_offers_accepted += (m->flags & CN_PARK_SAFE) != 0;
 }
 
 void cn_offer_invite(struct cn_totem *t, uint32_t node)

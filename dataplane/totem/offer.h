@@ -17,7 +17,10 @@
  * (controlplane/membership/open_offer.h). With two open offers that side could not know which one
  * the holder has delivered right behind frame s, and any order might contradict the holder's.
  *
- * tests/spin/offer.pml is the model.
+ * An accepted SAFE message is acknowledged like any other. One whose offer stays open is delivered
+ * in the transitional configuration, and so is never confirmed.
+ *
+ * tests/spin/offer.pml and safe.pml are the models.
  */
 #ifndef CN_OFFER_H
 #define CN_OFFER_H

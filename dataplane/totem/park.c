@@ -216,7 +216,11 @@ static void take_packet(
 	p->rotate |= (m->flags & CN_PARK_ROTATE) != 0;
 	p->due_at = now;
 	cn_park_wanted(t, peer, (m->flags & CN_PARK_WANT) != 0);
-	cn_park_stable(t, m->stable, now);
+	/* A member that has heard the others may know sooner than we what is stable. If we took
+	 * that from its answer, our own tally would find nothing new, and send no notice. */
+	if ((m->flags & CN_PARK_ACK) == 0 || !cn_instance_has_hot_safe(t)) {
+		cn_park_stable(t, m->stable, now);
+	}
 	cn_park_round_heard(t, peer, m, now);
 	if (m->n_missing != 0) {
 		cn_park_repair(t, m, now);
@@ -280,6 +284,15 @@ static CN_NOINLINE enum cn_verdict receive_relayed(
 	return CN_OK;
 }
 
+/** Leaves of another member's acknowledgement to all what is not meant for its target alone. */
+static void overhear(struct cn_park_packet *m)
+{
+	m->target = 0;
+	m->flags &= CN_PARK_TO_ALL | CN_PARK_WANT | CN_PARK_ROTATE;
+	m->n_missing = 0;
+	m->offer = NULL;
+}
+
 enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, cn_ns now)
 {
 	struct cn_park_packet m;
@@ -290,6 +303,9 @@ enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, 
 	}
 	if (!cn_ring_id_equal(&m.ring, &t->ring->id)) {
 		return CN_DROP_RING;
+	}
+	if ((m.flags & CN_PARK_TO_ALL) != 0 && m.target != t->ring->me) {
+		overhear(&m);
 	}
 	v = (m.flags & CN_PARK_RELAY) == 0 ? receive(t, &m, now) : receive_relayed(t, &m, now);
 	t->stats.park_rx += v == CN_OK;
@@ -347,6 +363,17 @@ static void take_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, bool as
 	}
 }
 
+/** A new frame that is its holder's acknowledgement, and asks for ours to all. */
+static void take_ask_all(struct cn_totem *t, const struct cn_mcast_hdr *h)
+{
+	struct cn_park_peer *peer = peer_of(t, h->system_from);
+
+	if (peer != NULL) {
+		cn_park_peer_has(t, peer, h->seq);
+		t->park.ack.to_all = true;
+	}
+}
+
 void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t mark, cn_ns now)
 {
 	struct cn_park *p = &t->park;
@@ -367,6 +394,9 @@ void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t 
 	}
 	if (p->state != CN_PARK_HERE && cn_seq_lt(p->seq, h->seq)) {
 		p->seq = h->seq;
+	}
+	if (cn_park_kind_asks_all(mark)) {
+		take_ask_all(t, h);
 	}
 }
 

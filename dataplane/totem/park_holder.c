@@ -125,12 +125,27 @@ static bool is_round_due(const struct cn_totem *t, cn_ns now)
 	       is_window_due(t, unasked);
 }
 
+/**
+ * Are the members to acknowledge a burst with SAFE frames to all? Its last frame then counts as our
+ * acknowledgement, so we must have every earlier one, or a member would deliver what we lack. With
+ * a backlog our next frame brings the notice, and more acknowledgements would only slow the flood.
+ */
+static bool asks_all(const struct cn_totem *t)
+{
+	const struct cn_ring *r = t->ring;
+
+	return cn_instance_has_hot_safe(t) && r->aru == t->park.seq && r->cbl == 0 &&
+	       r->n_members <=
+		       (t->conf.multicast ? CN_PARK_ASK_ALL_MULTICAST : CN_PARK_ASK_ALL_UNICAST);
+}
+
 static CN_ALWAYS_INLINE void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 	uint32_t stamp = cn_park_stamp(now);
 	/* Each full burst asks, so that its buffers are reused before they leave the cache. */
-	bool asks = n == t->conf.burst || is_round_due(t, now);
+	uint8_t last_kind =
+		n == t->conf.burst || is_round_due(t, now) ? CN_WIRE_PARKED_ASK : CN_WIRE_PARKED;
 
 	cn_dassert(n != 0 && n <= r->limits.max_messages);
 	for (uint32_t left = n; left-- != 0;) {
@@ -140,15 +155,14 @@ static CN_ALWAYS_INLINE void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns 
 		memcpy(&guarantee, head + FIELD(guarantee), sizeof guarantee);
 		if (guarantee != 0) {
 			cn_park_safe(t, t->park.seq - left);
-			asks = true;
+			last_kind = asks_all(t) ? CN_WIRE_PARKED_ASK_ALL : CN_WIRE_PARKED_ASK;
 		}
-		head[FIELD(header.encapsulated)] =
-			asks && left == 0 ? CN_WIRE_PARKED_ASK : CN_WIRE_PARKED;
+		head[FIELD(header.encapsulated)] = left == 0 ? last_kind : CN_WIRE_PARKED;
 		memcpy(head + FIELD(this_seqno), &stamp, sizeof stamp);
 		memcpy(head + FIELD(node_id), &r->stable, sizeof r->stable);
 	}
 	t->park.notice_due = false;
-	if (asks) {
+	if (last_kind != CN_WIRE_PARKED) {
 		cn_park_round_begin(t, now);
 	}
 	if (cn_instance_is_hot(t)) {
@@ -214,11 +228,17 @@ static bool keeps_lease(const struct cn_totem *t)
  * When a hot ring's next round begins. Rounds go on while nobody sends, so that the next message
  * finds a running lease and a path that is still in the caches. While frames follow each other
  * closely, the next one shows a loss, and a round would only delay it.
+ *
+ * A SAFE frame may have brought the token, and its round ended with the hand-over. Our first round
+ * repairs a loss in its place, so it comes as soon as that round's retransmission would have.
  */
 static cn_ns next_hot_round(const struct cn_totem *t)
 {
 	const struct cn_park *p = &t->park;
 
+	if (p->safe_waits && !p->asked_here && cn_instance_has_hot_safe(t)) {
+		return p->busy_at + cn_park_timeout(t);
+	}
 	return CN_MAX(p->asked_at + cn_park_hot_interval(t), p->busy_at + t->conf.hot_ns);
 }
 

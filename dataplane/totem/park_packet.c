@@ -30,9 +30,12 @@ void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t fla
 
 void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
 {
+	const bool for_all = m->target == 0 || (m->flags & CN_PARK_TO_ALL) != 0;
+	/* Of two members, the target is all the others, and a multicast would cost more. */
+	const bool is_direct = m->target != 0 && (!for_all || t->ring->n_members == 2);
 	struct cn_frame *f;
 
-	if (m->target == 0) {
+	if (for_all) {
 		t->park.notice_due = false; /* every packet says what is stable */
 	}
 	if (t->ring->n_members == 1) {
@@ -44,7 +47,7 @@ void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
 		return;
 	}
 	cn_park_wire_encode(m, f->data);
-	t->ops->tx(t->env, f, m->target != 0 ? m->target : CN_TO_ALL);
+	t->ops->tx(t->env, f, is_direct ? m->target : CN_TO_ALL);
 	t->ops->put(t->env, f);
 	t->stats.park_tx++;
 }
@@ -83,6 +86,7 @@ void cn_park_ack_asked(struct cn_totem *t, uint32_t by, uint32_t stamp, cn_ns no
 
 	cn_park_ack_owe(t, by, now);
 	p->ack.echoes = true;
+	p->ack.to_all = false;
 	p->ack.echo = older ? p->ack.echo : stamp;
 }
 
@@ -121,9 +125,15 @@ static void repeat_if_partial(struct cn_totem *t, cn_ns now)
 void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
+	uint32_t flags = p->ack.echoes ? CN_PARK_ACK : 0;
 	struct cn_park_packet m;
 
-	cn_park_packet_init(t, p->ack.to, p->ack.echoes ? CN_PARK_ACK : 0, now, &m);
+	if (p->ack.to_all) {
+		flags |= CN_PARK_TO_ALL;
+		cn_park_find_stable(t, now); /* ours may be the last that was missing */
+		t->stats.acks_to_all++;
+	}
+	cn_park_packet_init(t, p->ack.to, flags, now, &m);
 	m.echo = p->ack.echo;
 	list_missing(t, &m);
 	cn_park_packet_send(t, &m);

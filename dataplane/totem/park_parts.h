@@ -12,6 +12,11 @@
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 
+/** The largest rings whose members acknowledge to all. On unicast, a larger one would send more
+ * datagrams than with a notice. With multicast, each member receives one from every other. */
+#define CN_PARK_ASK_ALL_UNICAST   3u
+#define CN_PARK_ASK_ALL_MULTICAST 5u
+
 /** @return true if the timer runs and has expired. */
 static inline bool cn_park_retry_due(const struct cn_park_retry *retry, cn_ns now)
 {
@@ -87,6 +92,24 @@ void cn_park_round_retry(struct cn_totem *t, cn_ns now);
 /** Takes what a member says of the frames it has, and its acknowledgement. @role owner of t */
 void cn_park_round_heard(
 	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now);
+
+/** A member has shown that it has all frames up to `aru`. @role owner of t */
+static inline void cn_park_peer_has(
+	const struct cn_totem *t, struct cn_park_peer *peer, uint32_t aru)
+{
+	/* Anything outside what is outstanding is old, or a lie. */
+	if (aru - peer->aru <= t->park.seq - peer->aru) {
+		peer->aru = aru;
+	}
+}
+
+/**
+ * Takes the lowest aru that this node knows of the members as stable, and tells nobody. That is
+ * right after an acknowledgement to all, from which the others conclude the same.
+ *
+ * @role owner of t
+ */
+void cn_park_find_stable(struct cn_totem *t, cn_ns now);
 
 /** All members have the frames up to `stable`. Releases them, unless few. @role owner of t */
 void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now);

@@ -3,6 +3,11 @@
  * Rounds of acknowledgements. They do for a parked token what a rotation does otherwise: show which
  * frames are stable, and that every member is there. An acknowledgement echoes the timestamp of the
  * request, so rounds may overlap, and a late or repeated one proves no more than is true.
+ *
+ * A SAFE message is delivered once it is stable. Whoever collects the acknowledgements tells the
+ * members that in a *notice*, which costs a hop. In a small hot ring they acknowledge a SAFE frame
+ * to all instead, and each finds out by itself. One that misses an acknowledgement learns it from
+ * the holder's next frame or round. tests/spin/safe.pml is the model.
  */
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/park.h"
@@ -63,6 +68,19 @@ void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
 	if (r->win.n_held > r->win.max_held / UNRELEASED_SHARE || r->win.n_held > UNRELEASED_MAX) {
 		cn_park_release(t);
 	}
+}
+
+void cn_park_find_stable(struct cn_totem *t, cn_ns now)
+{
+	const struct cn_ring *r = t->ring;
+	uint32_t stable = r->aru;
+
+	for (uint32_t i = 0; i < r->n_members; i++) {
+		if (r->members[i] != r->me) {
+			stable = cn_seq_min(stable, t->park_peers[i].aru);
+		}
+	}
+	cn_park_stable(t, stable, now);
 }
 
 /** The open round is complete: the newest, if there is a later one, is the next to wait for. */
@@ -191,9 +209,13 @@ void cn_park_round_heard(
 {
 	bool acks = (m->flags & CN_PARK_ACK) != 0 && m->target != 0;
 
-	/* Anything outside what is outstanding is old, or a lie. */
-	if (m->aru - peer->aru <= t->park.seq - peer->aru) {
-		peer->aru = m->aru;
+	cn_park_peer_has(t, peer, m->aru);
+	/* This leaves tally() no notice to send. But in a larger ring so many acknowledgements
+	 * reach so many members that one is often lost, and the notice, one multicast, repairs
+	 * that. */
+	if ((m->flags & CN_PARK_TO_ALL) != 0 &&
+		(m->target == 0 || t->ring->n_members <= CN_PARK_ASK_ALL_UNICAST)) {
+		cn_park_find_stable(t, now);
 	}
 	if (acks) {
 		peer->acked_at = CN_MAX(peer->acked_at, cn_park_stamp_time(m->echo, now));

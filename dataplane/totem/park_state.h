@@ -83,6 +83,7 @@ struct cn_park {
 		bool due;
 		bool echoes;                /**< `to` has asked, at `echo` of its clock */
 		bool partial;               /**< the last one listed missing frames */
+		bool to_all;                /**< the last request was a frame that asked for that */
 		uint32_t to;                /**< node id; 0: none yet */
 		uint32_t echo;              /**< timestamp */
 		uint32_t awaited;           /**< if partial: the last frame that it listed */

@@ -98,7 +98,11 @@ void cn_park_wire_trailer_append(const struct cn_park_packet *m, struct cn_frame
 	cn_wr_u32(&w, m->token_seq);
 	cn_wr_u32(&w, m->aru);
 	cn_wr_u32(&w, m->echo);
-	*kind = cn_park_kind_asks(*kind) ? CN_WIRE_HANDOVER_ASK : CN_WIRE_HANDOVER;
+	if (*kind == CN_WIRE_PARKED_ASK_ALL) {
+		*kind = CN_WIRE_HANDOVER_ASK_ALL;
+	} else {
+		*kind = *kind == CN_WIRE_PARKED_ASK ? CN_WIRE_HANDOVER_ASK : CN_WIRE_HANDOVER;
+	}
 	f->len += CN_PACKET_TRAILER_LEN;
 	f->total = f->len;
 }

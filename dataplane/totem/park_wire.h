@@ -39,7 +39,10 @@ enum cn_park_flag {
 	CN_PARK_ROTATE = 0x10,   /**< the sender wants the token to rotate */
 	CN_PARK_HANDOVER = 0x20, /**< this is the token; at `echo` the target's lease begins */
 	CN_PARK_RELAY = 0x40, /**< a HANDOVER for node `missing[0]`, on its way around the ring */
-	CN_PARK_OFFER = 0x80  /**< a message follows, for the frame behind `seq` */
+	CN_PARK_OFFER = 0x80, /**< a message follows, for the frame behind `seq` */
+	CN_PARK_TO_ALL =
+		0x100,       /**< all members get it; `echo` and `missing` are the target's only */
+	CN_PARK_SAFE = 0x200 /**< the offered message is SAFE */
 };
 
 /** A PARK packet. */
@@ -85,16 +88,24 @@ static inline void cn_park_wire_invite(struct cn_frame *f, uint32_t node)
 	memcpy(f->data + CN_WIRE_MCAST_LEN, &node, sizeof node);
 }
 
+/** @return true if an MCAST of this kind is to be acknowledged to all members. @role any */
+static inline bool cn_park_kind_asks_all(uint8_t kind)
+{
+	return kind == CN_WIRE_PARKED_ASK_ALL || kind == CN_WIRE_HANDOVER_ASK_ALL;
+}
+
 /** @return true if a parked holder has numbered the MCAST of this kind. @role any */
 static inline bool cn_park_kind_is_parked(uint8_t kind)
 {
-	return kind >= CN_WIRE_PARKED && kind <= CN_WIRE_HANDOVER_ASK;
+	return (kind >= CN_WIRE_PARKED && kind <= CN_WIRE_HANDOVER_ASK) ||
+	       cn_park_kind_asks_all(kind);
 }
 
 /** @return true if an MCAST of this kind is to be acknowledged at once. @role any */
 static inline bool cn_park_kind_asks(uint8_t kind)
 {
-	return kind == CN_WIRE_PARKED_ASK || kind == CN_WIRE_HANDOVER_ASK;
+	return kind == CN_WIRE_PARKED_ASK || kind == CN_WIRE_HANDOVER_ASK ||
+	       cn_park_kind_asks_all(kind);
 }
 
 /** A timestamp counts units of 2^10 ns, and wraps after 73 minutes. */

@@ -64,6 +64,9 @@ struct cn_limits {
 #define CN_FEATURE_CONGESTION 0x4000u
 /** All members take a frame of whole messages between two fragments of the same sender. */
 #define CN_FEATURE_INTERLEAVE 0x8000u
+/** All members acknowledge a SAFE frame to each other if it asks for that, and take offers of SAFE
+ * messages. Only announced together with CN_FEATURE_HOT. */
+#define CN_FEATURE_HOT_SAFE 0x10000u
 
 /** What the clients of a ring have been sending (dataplane/sync/sharing.h). */
 enum cn_traffic {
@@ -86,6 +89,7 @@ enum cn_offer_state {
 struct cn_offer {
 	enum cn_offer_state state;
 	uint32_t seq; /**< while open: the number that it is offered for */
+	bool safe;
 	uint32_t len;
 	uint8_t message[CN_OFFER_MAX]; /**< [len] */
 };

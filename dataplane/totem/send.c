@@ -220,10 +220,11 @@ uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
 	return sent;
 }
 
-bool cn_send_offered(
-	struct cn_totem *t, uint32_t *seq, uint32_t node, const uint8_t *message, uint32_t len)
+bool cn_send_offered(struct cn_totem *t, uint32_t *seq, const struct cn_park_packet *m)
 {
 	const uint32_t at = CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT;
+	const uint32_t len = m->offer_len;
+	const uint32_t guarantee = (m->flags & CN_PARK_SAFE) != 0;
 	struct cn_frame *f;
 
 	if (at + len + CN_PACKET_TRAILER_LEN > t->conf.mcast_max) {
@@ -234,9 +235,10 @@ bool cn_send_offered(
 		return false;
 	}
 	memcpy(f->data, t->head, sizeof t->head);
-	memcpy(f->data + FIELD(header.nodeid), &node, sizeof node);
+	memcpy(f->data + FIELD(header.nodeid), &m->nodeid, sizeof m->nodeid);
+	memcpy(f->data + FIELD(guarantee), &guarantee, sizeof guarantee);
 	(void)cn_pack_wire_encode(f->data + sizeof t->head, 0, 0, &(uint16_t){(uint16_t)len}, 1);
-	memcpy(f->data + at, message, len);
+	memcpy(f->data + at, m->offer, len);
 	f->len = at + len;
 	f->total = f->len;
 	append(t, f, seq);

@@ -6,6 +6,7 @@
 #ifndef CN_SEND_H
 #define CN_SEND_H
 
+#include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
 
@@ -38,14 +39,13 @@ uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum c
 /**
  * Numbers a frame with another member's message. It stays unsent until cn_send_unsent().
  *
- * @param seq     the token's; grows by one
- * @param node    whose message it is
- * @param message [len] all of it
+ * @param seq the token's; grows by one
+ * @param m   that member's offer
  * @return false if it leaves no room for a trailer, or no frame is free
  * @role owner of t
  */
 CN_MUST_CHECK bool cn_send_offered(
-	struct cn_totem *t, uint32_t *seq, uint32_t node, const uint8_t *message, uint32_t len);
+	struct cn_totem *t, uint32_t *seq, const struct cn_park_packet *m);
 
 /** Sends the frames that are numbered but not sent yet, except for the newest `keep`. @role owner
  * of t */

@@ -39,6 +39,7 @@ struct cn_totem_conf {
 	cn_ns lease_ns;        /**< of a parked token; 0: this node keeps the token rotating */
 	cn_ns hot_ns;          /**< shortest retransmit timeout of a hot ring */
 	bool merge_busy;       /**< also under load: others may not get our ordered frames */
+	bool multicast;        /**< a packet for all members is one datagram */
 	uint32_t window_size;  /**< totem.window_size, or 50 */
 	uint32_t max_messages; /**< totem.max_messages, or 17 */
 	uint32_t accelerated_window; /**< frames of a visit that may follow the token; 0: none */

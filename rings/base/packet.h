@@ -30,9 +30,13 @@ enum cn_wire_type {
 /** Kinds of an MCAST that a parked holder has numbered (dataplane/totem/park_wire.h). */
 enum cn_parked_kind {
 	CN_WIRE_PARKED = 3,
-	CN_WIRE_PARKED_ASK = 4,  /**< every member is to acknowledge it at once */
-	CN_WIRE_HANDOVER = 5,    /**< its trailer hands the token over */
-	CN_WIRE_HANDOVER_ASK = 6 /**< both */
+	CN_WIRE_PARKED_ASK = 4,   /**< every member is to acknowledge it at once */
+	CN_WIRE_HANDOVER = 5,     /**< its trailer hands the token over */
+	CN_WIRE_HANDOVER_ASK = 6, /**< both */
+	/** As the kinds that ask, but every member acknowledges to all. The frame is the holder's
+	 * own acknowledgement: it has every earlier one. */
+	CN_WIRE_PARKED_ASK_ALL = 8,
+	CN_WIRE_HANDOVER_ASK_ALL = 9
 };
 
 /** Kind of an MCAST that no holder is known to have numbered (dataplane/totem/offer.h). It travels
@@ -121,7 +125,8 @@ static inline bool cn_packet_has_trailer(const uint8_t *data, size_t len)
 {
 	return len > CN_PACKET_KIND_AT && data[CN_PACKET_TYPE_AT] == CN_WIRE_MCAST &&
 	       (data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER ||
-		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK);
+		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK ||
+		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK_ALL);
 }
 
 /** @return true if the MCAST at data[len] is an open offer, which is never sent bare. @role any */

@@ -32,6 +32,7 @@ static struct {
 	uint32_t n_frames;
 	uint32_t waits;      /**< messages of our own */
 	bool short_messages; /**< they can be offered */
+	bool safe_messages;
 	bool down;
 } w;
 
@@ -79,6 +80,7 @@ static const struct cn_out *op_next(void *env, enum cn_out_set set)
 
 	(void)env;
 	(void)set;
+	out.safe = w.safe_messages;
 	out.body_len = w.short_messages ? 64 : 1900;
 	return w.waits != 0 ? &out : NULL;
 }
@@ -177,6 +179,7 @@ static void begin(void)
 	w.now = 1;
 	w.waits = 0;
 	w.short_messages = false;
+	w.safe_messages = false;
 	w.down = false;
 	w.t = cn_totem_init(w.mem, &conf, &ops, NULL);
 	cn_totem_install(w.t, &w.in, w.now);
@@ -243,9 +246,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 				CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0) |
 				(len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0) |
 				(len % 8 == 7 ? CN_FEATURE_HOT : 0) |
+				(len % 8 == 7 && len >= 16 ? CN_FEATURE_HOT_SAFE : 0) |
 				(len >= 8 ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
 			cn_totem_traffic(w.t, len >= 8 ? CN_TRAFFIC_MIXED : CN_TRAFFIC_LIGHT);
 			w.short_messages |= len % 8 == 7 && w.waits == 0;
+			w.safe_messages |= len % 8 == 7 && len >= 32 && w.waits == 0;
 			cn_totem_sync_done(w.t, &limits);
 		} else {
 			len = CN_MIN(len, (uint32_t)(size - at));

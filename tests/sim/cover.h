@@ -73,6 +73,9 @@ enum cn_cover_fault {
 	X(HANDED_OVER, "parked tokens handed over")                                  \
 	X(OFFER_ACCEPTED, "offers accepted")                                         \
 	X(OFFER_OPEN, "open offers sent in a recovery")                              \
+	X(SAFE_OFFER, "SAFE offers accepted")                                        \
+	X(SAFE_OFFER_OPEN, "open SAFE offers sent in a recovery")                    \
+	X(ACK_TO_ALL, "acknowledgements to all members")                             \
 	X(INTERLEAVED, "frames that passed a half-sent message")                     \
 	X(WINDOW_HALVED, "congestion windows that loss reduced")                     \
 	X(LOAN, "tokens that a flood lent")                                          \

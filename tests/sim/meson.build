@@ -53,8 +53,8 @@ sim_token_loss = executable('sim_token_loss', 'scenario/sim_token_loss.c',
   dependencies: [dep_sim, dep_assert_abort])
 test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
-sim_hot = executable('sim_hot', 'scenario/sim_hot.c', 'scenario/scenario.c',
-  link_args: '-Wl,--wrap=cn_observe_tx',
+sim_hot = executable('sim_hot', 'scenario/sim_hot.c', 'scenario/hot_run.c', 'scenario/hot_safe.c',
+  'scenario/scenario.c', link_args: '-Wl,--wrap=cn_observe_tx',
   dependencies: [dep_sim, dep_assert_abort, cc.find_library('m')])
 test('sim_hot', sim_hot, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 

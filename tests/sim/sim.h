@@ -110,6 +110,7 @@ struct cn_sim_options {
 	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
 	uint64_t sleeps;      /**< for one that, like 0.6.0, does not announce a hot ring */
 	uint64_t release_070; /**< for one without congestion control and interleaved frames */
+	uint64_t release_080; /**< for one whose SAFE messages take the long path in a hot ring */
 
 	struct cn_lasting lasting; /**< instead of `faults` */
 	cn_ns fault_period;        /**< mean time between two faults */

@@ -285,7 +285,8 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 /**
  * Every fifth seed has a hot ring, and so `--first 5 --step 5` runs only those. Its clients mostly
  * send what can be offered, and often enough for an offer to be open when a fault strikes. In some
- * runs one node sleeps, so that rings turn hot and back as it comes and goes.
+ * runs one node sleeps, so that rings turn hot and back as it comes and goes, or is of release
+ * 0.8.0. In half of the runs with short messages, most of those are SAFE.
  */
 static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 {
@@ -306,10 +307,12 @@ static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 	if (cn_rng_below(&r, 4) != 0) {
 		o->burst_max = 1;
 		o->load_max = CN_MIN(o->load_max, 1400u);
-		o->safe_ppm = CN_MIN(o->safe_ppm, 100000u);
 		o->load_period = o->lease * cn_rng_range(&r, 1, o->n_nodes);
 		o->load_budget *= 4;
+		o->safe_ppm =
+			half(&r) ? CN_MIN(o->safe_ppm, 100000u) : CN_MAX(o->safe_ppm, 500000u);
 	}
+	o->release_080 = cn_rng_below(&r, 8) == 0 ? 1ul << cn_rng_below(&r, o->n_nodes) : 0;
 }
 
 /** In half of the runs the nodes have a failure detector. Drawn apart as well. */

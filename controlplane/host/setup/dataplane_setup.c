@@ -305,6 +305,7 @@ static void fill_totem(struct cn_planes *p)
 		.lease_ns = CN_MS(t->lease_ms),
 		.hot_ns = CN_TOTEM_HOT_NS,
 		.merge_busy = !p->caps.multicast,
+		.multicast = p->caps.multicast && !p->caps.falls_back,
 		.window_size = window_of(p),
 		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
 		.accelerated_window = accelerated_of(p),
@@ -376,7 +377,7 @@ static int open_sync(struct cn_planes *p)
 		sc.features |= CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE;
 	}
 	if (wants_hot_ring(p->conf)) {
-		sc.features |= CN_FEATURE_HOT;
+		sc.features |= CN_FEATURE_HOT | CN_FEATURE_HOT_SAFE;
 	}
 	for (uint32_t i = 0; i < n; i++) {
 		const struct cn_loader_engine *e = cn_loader_get(p->loader, i);

@@ -13,6 +13,8 @@
  *   P7  a frame carries the token only in a ring whose members have all announced that
  *   P8  in a hot ring, one member at most offers a number, and it has every frame before it
  *   P9  a frame in another's name was offered for its number, and hands the token to that member
+ *   P10 a frame counts as its holder's acknowledgement only if that has every frame before it
+ *   P11 acknowledgements to all and SAFE offers occur only where all members have announced them
  */
 #include "dataplane/totem/park_wire.h"
 #include "rings/base/bits.h"
@@ -204,6 +206,15 @@ static void token_arrives(struct state *s, const struct cn_trace_rec *r)
 	}
 }
 
+static void check_hot_safe(
+	struct state *s, uint32_t i, const struct cn_trace_rec *r, const char *does)
+{
+	if ((s->proc[r->proc].features & CN_FEATURE_HOT_SAFE) == 0) {
+		cn_check_fail(s->ret, "P11", i, "node %u %s, which a member does not know",
+			node_of(s, r), does);
+	}
+}
+
 static void check_offer(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	const struct cn_trace_park *p = &s->t->park.at[r->a];
@@ -263,6 +274,9 @@ static void on_packet_tx(struct state *s, uint32_t i, const struct cn_trace_rec 
 	}
 	if ((p->flags & CN_PARK_OFFER) != 0) {
 		check_offer(s, i, r);
+	}
+	if ((p->flags & CN_PARK_SAFE) != 0) {
+		check_hot_safe(s, i, r, "offers a SAFE message");
 	}
 }
 
@@ -343,6 +357,13 @@ static void on_frame_tx(struct state *s, uint32_t i, const struct cn_trace_rec *
 	if (f->offered_by != 0) {
 		check_accepted(s, i, r);
 	}
+	if (f->asks_all) {
+		check_hot_safe(s, i, r, "asks for acknowledgements to all");
+	}
+	if (f->asks_all && holder(s, r->ring, node)->aru < pos_of(s, r->ring, r->a)) {
+		cn_check_fail(s->ret, "P10", i,
+			"node %u acknowledges by frame %u, and lacks one before", node, r->a);
+	}
 	check_stable(s, i, r, f->stable);
 	check_tail(s, i, r);
 	k->high = pos_of(s, r->ring, r->a);
@@ -370,6 +391,9 @@ static void on_frame_rx(struct state *s, const struct cn_trace_rec *r)
 		struct pair *of = &row_of(s, r->ring, node)[index_of(s, r->ring, sent->from)];
 
 		of->got = CN_MAX(of->got, sent->at);
+		if (s->t->frame.at[first].asks_all) {
+			of->aru = CN_MAX(of->aru, pos_of(s, r->ring, r->a));
+		}
 		heard = pos_of(s, r->ring, sent->stable);
 	}
 	learn_stable(s, r->ring, node, heard);

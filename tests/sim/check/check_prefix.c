@@ -76,14 +76,16 @@ static void advance(struct walk *w, uint32_t pos, uint32_t rec)
 	w->cnt = 0;
 }
 
-/** Is it an offer that is delivered last, in a transitional configuration with its sender? */
+/** Is it an offer that is delivered last, in a transitional configuration with its sender? A SAFE
+ * one is also delivered without it, since 7.1 may demand that. */
 static bool is_open_offer(const struct walk *w, const struct cn_span_dlv *d)
 {
 	const struct cn_trace *t = w->s->t;
 
 	return t->msg.at[d->msg].sent_as_offer && w->trans != NULL &&
 	       d == &w->s->proc[w->trans->proc].dlv.at[w->trans->first + w->trans->n - 1] &&
-	       cn_trace_has(t, t->conf.at[w->trans->conf].members, t->msg.at[d->msg].sender);
+	       (t->msg.at[d->msg].safe || cn_trace_has(t, t->conf.at[w->trans->conf].members,
+						  t->msg.at[d->msg].sender));
 }
 
 /** X12 for an offer that no holder has given this number. @return false: it is no such offer */

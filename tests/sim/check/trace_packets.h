@@ -39,6 +39,7 @@ struct cn_trace_frame {
 	bool cut;        /**< the one that does is `cut`; see struct cn_trace_msg */
 	bool parked;     /**< a parked holder numbered it */
 	bool asks;       /**< then: members are to acknowledge it */
+	bool asks_all;   /**< then: to each other, and it is the holder's acknowledgement */
 	bool hands_over; /**< then: its trailer carries the token */
 	uint32_t stable; /**< then: what it says is stable */
 };

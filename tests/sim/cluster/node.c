@@ -314,12 +314,15 @@ static uint64_t features_of(const struct cn_node *n)
 		(cn_sim_mask_has(o->no_trailers, n->idx) ? 0 : CN_FEATURE_FRAME_HANDOVER);
 	bool polls = o->hot != 0 && !cn_sim_mask_has(o->sleeps | o->no_trailers, n->idx);
 	bool shares = !cn_sim_mask_has(o->release_070 | o->no_trailers, n->idx);
+	uint64_t hot = CN_FEATURE_HOT | (cn_sim_mask_has(o->release_070 | o->release_080, n->idx)
+							? 0
+							: CN_FEATURE_HOT_SAFE);
 
 	if (cn_sim_mask_has(o->released, n->idx)) {
 		return released;
 	}
 	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
-	       (o->lease != 0 ? parking : 0) | (polls ? CN_FEATURE_HOT : 0) |
+	       (o->lease != 0 ? parking : 0) | (polls ? hot : 0) |
 	       (shares ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
 }
 
@@ -409,6 +412,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->lease_ns = o->lease;
 	ret->hot_ns = o->hot;
 	ret->merge_busy = o->unicast && !cn_sim_mask_has(o->silent, n->idx);
+	ret->multicast = !o->unicast;
 	ret->window_size = o->window_size != 0 ? o->window_size : 50;
 	ret->max_messages = o->max_messages != 0 ? o->max_messages : 17;
 	ret->fail_recv = o->fail_recv;
@@ -624,6 +628,8 @@ void cn_node_count(const struct cn_node *n)
 	c->mark[CN_MARK_HANDED_OVER] += t->token_handovers;
 	c->mark[CN_MARK_TRAILER] += t->frame_handovers;
 	c->mark[CN_MARK_OFFER_ACCEPTED] += t->offers_accepted;
+	c->mark[CN_MARK_SAFE_OFFER] += t->safe_offers_accepted;
+	c->mark[CN_MARK_ACK_TO_ALL] += t->acks_to_all;
 	c->mark[CN_MARK_INTERLEAVED] += t->mcast_interleaved;
 	c->mark[CN_MARK_WINDOW_HALVED] += t->congestion_events;
 	c->mark[CN_MARK_LOAN] += t->token_loans;

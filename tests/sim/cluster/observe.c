@@ -103,6 +103,7 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	f.offered_by = h.nodeid != h.system_from ? h.nodeid : 0;
 	f.recovery = h.recovery;
 	f.asks = cn_park_kind_asks(data[CN_PACKET_KIND_AT]);
+	f.asks_all = cn_park_kind_asks_all(data[CN_PACKET_KIND_AT]);
 	f.parked = cn_park_kind_is_parked(data[CN_PACKET_KIND_AT]);
 	f.hands_over = cn_packet_has_trailer(data, len);
 	f.stable = h.node_id;
@@ -110,8 +111,13 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 		read_packet(data, len, h.foreign, &f);
 		note_tail(s->node[t->proc.at[proc].node - 1], &h, &f);
 	} else if (len >= 2 * CN_WIRE_MCAST_LEN) {
-		s->cover.mark[CN_MARK_OFFER_OPEN] +=
-			data[CN_WIRE_MCAST_LEN + CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER;
+		struct cn_mcast_hdr inner;
+
+		if (data[CN_WIRE_MCAST_LEN + CN_PACKET_KIND_AT] == CN_WIRE_OPEN_OFFER &&
+			cn_wire_inner_decode(data, len, &inner) == CN_OK) {
+			s->cover.mark[CN_MARK_OFFER_OPEN]++;
+			s->cover.mark[CN_MARK_SAFE_OFFER_OPEN] += inner.guarantee == 1;
+		}
 	}
 	*CN_TRACE_PUSH(&t->frame) = f;
 	r = cn_trace_add(t, CN_TR_FRAME_TX, proc);

@@ -33,7 +33,7 @@ void cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c);
 /** A message is completely in frames. @return its index in the trace */
 uint32_t cn_observe_sent(struct cn_node *n, const struct cn_out *out);
 /** @return the index that the node's next message will have, which has these bytes. */
-uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len);
+uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len, bool safe);
 /** The last offer of this message, if there was one, has sent it. */
 void cn_observe_offer_sent(struct cn_trace *t, uint32_t msg);
 /** The cpg engine takes a new view. */

@@ -149,7 +149,7 @@ static uint32_t message_index(struct cn_node *n, const uint8_t *data, uint32_t l
 	return cn_trace_msg(t, &msg);
 }
 
-uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len)
+uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_t len, bool safe)
 {
 	uint64_t id = cn_trace_mix(cn_trace_bytes(0, data, len), n->id);
 	uint32_t count = cn_trace_map_get(&n->sent_like, id);
@@ -159,7 +159,7 @@ uint32_t cn_observe_next_message(struct cn_node *n, const uint8_t *data, uint32_
 	if (count != CN_TRACE_NONE) {
 		cn_trace_map_set(&like, id, count);
 	}
-	msg = message_index(n, data, len, n->id, false, &like);
+	msg = message_index(n, data, len, n->id, safe, &like);
 	cn_trace_map_fini(&like);
 	return msg;
 }
@@ -211,6 +211,10 @@ void cn_observe_message(struct cn_node *n, const struct cn_msg *m)
 		known->delivered = true;
 		known->frame = m->seq;
 		cn_observe_offer_sent(&n->sim->trace, msg);
+	}
+	if (known->sent_as_offer && known->safe && !m->safe) {
+		cn_check_fail(&n->sim->check, "X13", CN_TRACE_NONE,
+			"node %u delivers the offered SAFE message %u as AGREED", n->id, msg);
 	}
 	cn_trace_deliver(&n->sim->trace, n->proc, msg, m->seq);
 	n->message = msg;

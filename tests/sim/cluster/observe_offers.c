@@ -25,7 +25,8 @@ bool __wrap_cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
 	if (!__real_cn_offer_make(t, m)) {
 		return false;
 	}
-	msg = cn_observe_next_message(n, m->offer, m->offer_len);
+	msg = cn_observe_next_message(
+		n, m->offer, m->offer_len, t->ops->next(t->env, CN_OUT_NORMAL)->safe);
 	r = cn_trace_add(trace, CN_TR_OFFER, n->proc);
 	r->msg = msg;
 	r->a = m->seq + 1;

@@ -161,14 +161,16 @@ def verdict_on(run, group):
 
 def shared_ring(args, is_hot):
     """Each node floods one group and sends short messages to another. The release cannot read
-    a frame of short messages between two fragments of a long one, so it must never get one."""
+    a frame of short messages between two fragments of a long one, so it must never get one. Nor
+    does it know the short path of SAFE messages."""
     def start_clients(*nodes):
         for nodeid, (group, load) in itertools.product(nodes, GROUPS.items()):
             run.client(nodeid, "--group", group, *load)
         run.joined()
 
-    def interleaved():
-        return {i: run.fresh_figures(i)["srp.mcast_interleaved"] for i in upgraded}
+    def unknown():
+        return [run.fresh_figures(i)[f"srp.{name}"] for i in sorted(upgraded)
+                for name in ("mcast_interleaved", "acks_to_all", "safe_offers_accepted")]
 
     upgraded = set()
     with vsrun.Run(args.build, 3 if args.full else 2, hot_ring.POLLS if is_hot else None,
@@ -179,13 +181,13 @@ def shared_ring(args, is_hot):
             replace(run, nodeid, tree)
             upgraded ^= {nodeid}
             start_clients(nodeid)
-            before = interleaved()
+            before = unknown()
             wait_for_traffic(run)
             hot_ring.becomes(run, is_hot)
             if len(upgraded) == len(run.nodes):
                 hot_ring.grows(run, "srp.mcast_interleaved", 3)
             else:
-                expect_safe(interleaved() == before, "a frame was interleaved beside the release")
+                expect_safe(unknown() == before, "the release was sent what it does not know")
         run.finish()
         return "; ".join(verdict_on(run, group) for group in GROUPS)
 

@@ -59,6 +59,13 @@ def takes_offers(run, nodes=None, count=10):
                        f"the client of node {client.nodeid} gets no more messages")
 
 
+def takes_short_safe_path(run, nodes=None):
+    """Holders accept offers of SAFE messages, and each member acknowledges such to all."""
+    grows(run, "srp.safe_offers_accepted", 1, nodes)
+    for node in nodes or run.nodes:
+        grows(run, "srp.acks_to_all", 1, [node])
+
+
 def makes_no_offers(run, nodes=None):
     """The ring is ordinary: while its clients get 50 more messages, nobody makes an offer."""
     becomes(run, False, nodes)
@@ -125,6 +132,7 @@ def transport(args, links=1, totem=None, **cluster):
         send(run, *run.nodes)
         run.client(1, *LONG)
         takes_offers(run, count=count)
+        takes_short_safe_path(run)
         beside_flood(run)
         through_loss(run, 3, count)
         if links == 2:
@@ -137,6 +145,7 @@ def transport(args, links=1, totem=None, **cluster):
         run.kill(2)
         run.wait()
         takes_offers(run, (1, 3), count)
+        takes_short_safe_path(run, (1, 3))
         run.up(2)
         send(run, 2)
         takes_offers(run, count=count)

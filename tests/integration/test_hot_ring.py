@@ -77,15 +77,16 @@ def long_stall(args):
 class OpenOffer:
     """A ring whose clients send only when they are told to."""
 
-    def __init__(self, run):
-        self.run, self.clients, self.deaf = run, {}, ()
+    def __init__(self, run, safe):
+        self.run, self.clients, self.deaf, self.safe = run, {}, (), safe
         run.up()
         becomes(run, True)
         for node in run.nodes:
             self.join(node)
 
     def join(self, node):
-        client = self.run.client(node, "--max", 64, "--safe", 0, "--rate", 0, "--count", 0)
+        client = self.run.client(node, "--max", 64, "--safe", 100 * self.safe, "--rate", 0,
+                                 "--count", 0)
         self.clients[node] = client
         vsrun.wait_for(lambda: any(line[0] == "C" for line in client.lines()), 60,
                        f"the client of node {node} does not join")
@@ -182,10 +183,10 @@ def client_killed(play):
     play.clients[OFFERER] = survivor
 
 
-def open_offer(args, fault):
+def open_offer(args, fault, safe=False):
     """The third node's client gets the offered message once, and the ring takes offers again."""
     with vsrun.Run(args.build, 3, {**POLLS, **LONG_LEASE}, seed=args.seed) as run:
-        play = OpenOffer(run)
+        play = OpenOffer(run, safe)
         offerer = play.clients[OFFERER]
         fault(play)
         send(run, OFFERER, HOLDER)
@@ -244,6 +245,9 @@ def main():
     parts = [*((f"{n} senders", part(random_times, senders=n)) for n in (2, 3)),
              *((f"an open offer, {fault.__name__.replace('_', ' ')}", part(open_offer, fault=fault))
                for fault in faults),
+             *((f"an open SAFE offer, {fault.__name__.replace('_', ' ')}",
+                part(open_offer, fault=fault, safe=True))
+               for fault in (faults if args.full else (holder_cut_off,))),
              ("settings", settings), ("udpu", hot_ring.transport),
              ("multicast", part(hot_ring.transport, transport="udp",
                                 extra=dpdk_ring.MULTICAST % dpdk_ring.GROUP[4])),

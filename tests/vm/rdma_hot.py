@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Hot rings on soft RoCE: their holders accept offers, before and after a node is killed.
-Short messages pass a flood."""
+SAFE messages take the short path, and short messages pass a flood."""
 
 import os
 import signal
@@ -11,7 +11,7 @@ import init_folder
 import vsrun
 
 # Options of vsclient. At a higher rate all nodes of an emulated host would want the token at once.
-ORDERS = ("--random", "--rate", "8", "--max", "1500")
+ORDERS = ("--random", "--rate", "8", "--max", "1500", "--safe", "30")
 FLOOD = ("--rate", "3", "--min", "300000", "--max", "400000")
 
 
@@ -28,6 +28,13 @@ def takes_offers(r, nodes):
     vsrun.wait_for(lambda: accepted() >= before + 10, PATIENCE,
                    lambda: f"only {accepted() - before} offers are accepted:\n" +
                    r.g.run([r.coronet, "stats", "srp."], env=r.env(nodes[0])).text)
+
+
+def takes_short_safe_path(r):
+    """Holders have accepted an offer of a SAFE message, and each member has acknowledged to all."""
+    vsrun.wait_for(lambda: any(r.counter(i, "srp.safe_offers_accepted") for i in NODES) and
+                   all(r.counter(i, "srp.acks_to_all") for i in NODES), PATIENCE,
+                   "SAFE messages do not take the short path")
 
 
 def beside_flood(r):
@@ -58,6 +65,7 @@ def ring(g, build, data, keyed):
     for i in NODES:
         r.client(i, *ORDERS)
     takes_offers(r, NODES)
+    takes_short_safe_path(r)
     beside_flood(r)
     r.fault()
     r.daemons[2].signal(signal.SIGKILL)

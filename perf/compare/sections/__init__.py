@@ -3,8 +3,8 @@
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
                       examples, failover, instructions, large, leader, locks, majority, overload,
-                      pacing, pinned, rdma_daemons, replicas, service, sharing, sharing_hot,
-                      sharing_rates, xdp)
+                      pacing, pinned, rdma_daemons, replicas, safe_hops, service, sharing,
+                      sharing_hot, sharing_rates, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These four come first, so that an interrupted run has the README's tables.
@@ -12,7 +12,7 @@ SECTIONS = {section.name: section for section in (
     bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,
     corosync.NETWORK, sharing_rates.SECTION, sharing_hot.SECTION,
-    aeron.ANSWERS, aeron.RATES, arrivals.HOPS,
+    aeron.ANSWERS, aeron.RATES, arrivals.HOPS, safe_hops.SECTION,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING, pinned.SECTION,
     pacing.PACING, locks.LOCKS,

@@ -29,7 +29,15 @@ def sleeper(name):
 
 
 def is_stopped(process):
-    return "\nState:\tT" in pathlib.Path(f"/proc/{process.pid}/status").read_text(encoding="ascii")
+    """At two looks, since a paused container stops every process for a moment."""
+    def look():
+        status = pathlib.Path(f"/proc/{process.pid}/status").read_text(encoding="ascii")
+        return "\nState:\tT" in status
+
+    if not look():
+        return False
+    time.sleep(host_stalls.STOP_S / 4)
+    return look()
 
 
 def meter(_args):
@@ -59,7 +67,6 @@ def own_pause(_args):
     with sleeper("coronetd") as daemon:
         with host_stalls.Injector("1"):
             vsrun.wait_for(lambda: is_stopped(daemon), 60, "the daemon is not stopped")
-            time.sleep(host_stalls.STOP_S / 4)
             daemon.send_signal(signal.SIGSTOP)
             time.sleep(host_stalls.STOP_S)
         expect(is_stopped(daemon), "the injector has ended the test's own pause")

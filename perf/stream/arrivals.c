@@ -30,6 +30,7 @@ struct flow {
 	cn_ns due[MESSAGES_MAX + 1];             /**< from the start; due[n] is CN_NEVER */
 	_Alignas(64) _Atomic uint64_t n_arrived; /**< releases arrived_at[] */
 	cn_ns arrived_at[MESSAGES_MAX];
+	cn_ns receipt_at[MESSAGES_MAX]; /**< host 2 releases its own with FINISHED */
 	double background_mb_s; /**< of its long messages, as the other host has received them */
 };
 
@@ -44,7 +45,8 @@ struct schedule {
 
 static struct schedule *schedule;
 static struct flow *own, *other;
-static bool is_stepped;
+static bool is_stepped, echoes, has_receipts;
+static uint64_t n_receipts; /* in this case */
 
 void arrivals_open(void)
 {
@@ -68,6 +70,8 @@ void arrivals_open(void)
 	own = &schedule->flows[stream_number("host") - 1];
 	other = &schedule->flows[2 - stream_number("host")];
 	is_stepped = stream_option("stepped") != NULL;
+	echoes = stream_option("echo") != NULL;
+	has_receipts = echoes || stream_option("confirmed") != NULL;
 }
 
 static uint64_t arrived(const struct flow *f)
@@ -87,6 +91,16 @@ void arrivals_received(uint64_t number)
 	atomic_store_explicit(&other->n_arrived, number + 1, memory_order_release);
 }
 
+void arrivals_receipt(uint64_t number)
+{
+	cn_ns now = cn_clock_now();
+
+	if (!has_receipts || number != n_receipts || number >= own->n) {
+		stream_fail("a receipt", "lost or out of order");
+	}
+	own->receipt_at[n_receipts++] = now;
+}
+
 static bool is_due(uint64_t number)
 {
 	if (number == own->n) {
@@ -98,17 +112,23 @@ static bool is_due(uint64_t number)
 	return schedule->start + own->due[number] <= cn_clock_now();
 }
 
-/** Returns when this host has sent and received all of its messages. */
+/** Returns when this host has sent and received all of its messages and receipts. */
 static void play(void)
 {
 	uint64_t n_sent = 0;
+	uint64_t n_echoed = 0;
 
+	n_receipts = 0;
 	background_start(schedule->start);
-	while (n_sent < own->n || arrived(other) < other->n) {
+	while (n_sent < own->n || arrived(other) < other->n ||
+		(has_receipts && n_receipts < own->n) || (echoes && n_echoed < other->n)) {
 		for (uint32_t i = 0; i < BURST && is_due(n_sent) && stream_arrive(n_sent); i++) {
 			n_sent++;
 		}
 		stream_poll();
+		while (echoes && n_echoed < arrived(other) && stream_echo(n_echoed)) {
+			n_echoed++;
+		}
 		background_send();
 	}
 	other->background_mb_s = background_mb_per_second();
@@ -123,6 +143,9 @@ static void touch(void)
 		(void)due[i];
 	}
 	memset(other->arrived_at, 0, other->n * sizeof *other->arrived_at);
+	if (has_receipts) {
+		memset(own->receipt_at, 0, own->n * sizeof *own->receipt_at);
+	}
 }
 
 static void enter(enum stage next)
@@ -170,10 +193,11 @@ static void plan(struct flow *f, uint32_t rate, uint64_t seed, cn_ns duration)
 	atomic_store_explicit(&f->n_arrived, 0, memory_order_relaxed);
 }
 
+static cn_ns times[2 * MESSAGES_MAX];
+
 /** Of the messages of both hosts that were due after the warm-up. */
 static void print_times(cn_ns warm_up)
 {
-	static cn_ns times[2 * MESSAGES_MAX];
 	size_t n = 0;
 	size_t n_late = 0;
 
@@ -200,6 +224,22 @@ static void print_times(cn_ns warm_up)
 		own->background_mb_s + other->background_mb_s);
 }
 
+/** Of the same messages as print_times(), which has made sure that there are some. */
+static void print_receipts(cn_ns warm_up)
+{
+	size_t n = 0;
+
+	for (const struct flow *f = schedule->flows; f < schedule->flows + 2; f++) {
+		for (uint64_t i = 0; i < f->n; i++) {
+			if (f->due[i] >= warm_up) {
+				times[n++] = f->receipt_at[i] - schedule->start - f->due[i];
+			}
+		}
+	}
+	(void)printf(" receipt_p50_ns=%" PRIu64 " receipt_p99_ns=%" PRIu64,
+		percentile(times, n, 50), percentile(times, n, 99));
+}
+
 uint64_t arrivals_lead(const char *name, uint32_t ms)
 {
 	const char *rates[2] = {name, strchr(name, '/') + 1};
@@ -221,6 +261,9 @@ uint64_t arrivals_lead(const char *name, uint32_t ms)
 	}
 	if (!is_stepped) {
 		print_times(warm_up);
+		if (has_receipts) {
+			print_receipts(warm_up);
+		}
 	}
 	return own->n + other->n;
 }

@@ -9,6 +9,11 @@
  *     burst=N        so many messages are due at each time; the rates stay those of messages
  *     stepped=1      the messages keep their order, but each is due when the one before has
  *                    arrived; a host under callgrind then hardly polls in vain
+ *
+ * With one of these options the sender also times a receipt for each message, from the same moment:
+ *
+ *     confirmed=1    the receipt is its own message, which the contender delivers as confirmed
+ *     echo=1         the receipt is a message with which the other host answers
  */
 #ifndef PERF_ARRIVALS_H
 #define PERF_ARRIVALS_H
@@ -26,5 +31,8 @@ void arrivals_follow(void);
 
 /** Takes the other host's message with this number. */
 void arrivals_received(uint64_t number);
+
+/** Takes the receipt for this host's message with this number. */
+void arrivals_receipt(uint64_t number);
 
 #endif

@@ -33,7 +33,7 @@
 #define REPEAT       CN_MS(100)
 #define REPEAT_POLLS 256u
 
-enum kind { DATA, QUESTION, ANSWER, ARRIVAL };
+enum kind { DATA, QUESTION, ANSWER, ARRIVAL, ECHO };
 enum idle { SPIN, YIELD, SLEEP };
 
 /** The start of a message. Its last 8 bytes repeat `number`, so a receiver reads both ends. */
@@ -100,6 +100,8 @@ void stream_received(const void *data, size_t len)
 	}
 	if (head.kind == ARRIVAL) {
 		arrivals_received(head.number);
+	} else if (head.kind == ECHO) {
+		arrivals_receipt(head.number);
 	} else if (head.kind == ANSWER) {
 		answered[head.host] = head.number;
 	} else if (head.n_data != n_data) {
@@ -108,6 +110,16 @@ void stream_received(const void *data, size_t len)
 		n_data++;
 	} else {
 		question = head.number;
+	}
+}
+
+void stream_confirmed(const void *data)
+{
+	struct head head;
+
+	memcpy(&head, data, sizeof head);
+	if (head.kind == ARRIVAL) {
+		arrivals_receipt(head.number);
 	}
 }
 
@@ -124,6 +136,11 @@ static bool try_send(enum kind kind, uint64_t number, size_t len)
 bool stream_arrive(uint64_t number)
 {
 	return try_send(ARRIVAL, number, SMALL);
+}
+
+bool stream_echo(uint64_t number)
+{
+	return try_send(ECHO, number, SMALL);
 }
 
 void stream_poll(void)

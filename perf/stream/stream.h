@@ -28,11 +28,17 @@ _Noreturn void stream_fail(const char *what, const char *why);
 /** Called by contender_poll() with each message of another host. */
 void stream_received(const void *data, size_t len);
 
+/** With the option confirmed, called by contender_poll() with each message of this host. */
+void stream_confirmed(const void *data);
+
 /** Polls once, and idles as the command line says if there was nothing to do. */
 void stream_poll(void);
 
 /** Sends a message of arrivals.h. @return false: backpressure */
 bool stream_arrive(uint64_t number);
+
+/** Answers the other host's message of arrivals.h. @return false: backpressure */
+bool stream_echo(uint64_t number);
 
 /** Returns when messages can be sent. The first ones may still meet nobody. */
 void contender_open(void);

@@ -4,7 +4,8 @@
  * conf and engines on an embedded node. Unlike the other contenders it orders all messages, and
  * delivers each to its sender too. The option node names the local node, which also makes the
  * kernel loop its multicasts back, for other nodes on the same host. The option watcher is the path
- * of coronet-watch. With the option safe, messages are SAFE.
+ * of coronet-watch. With the option safe, messages are SAFE. The option confirmed of arrivals.h
+ * needs that, and a quorum.provider: a message that comes back unconfirmed ends its sender.
  */
 #include "perf/stream/background.h"
 #include "perf/stream/stream.h"
@@ -18,11 +19,12 @@
 struct group {
 	coronet_group_t handle;
 	uint32_t n_members;
+	bool confirms;
 };
 
 static struct coronet_node *node; /* NULL: the groups are the daemon's */
 static struct group timed, background;
-static bool has_background;
+static bool has_background, needs_confirmed;
 static enum coronet_guarantee guarantee;
 
 static void check(cs_error_t rc, const char *call)
@@ -58,7 +60,7 @@ static void join(struct group *g, const char *name)
 				  : coronet_join(name, &g->handle);
 	} while (node != NULL && rc == CS_ERR_TRY_AGAIN);
 	check(rc, "joining a group");
-	while (g->n_members < stream_number("hosts")) {
+	while (g->n_members < stream_number("hosts") || (needs_confirmed && !g->confirms)) {
 		if (!contender_poll()) {
 			contender_sleep();
 		}
@@ -81,6 +83,7 @@ static bool send_background(const void *data, size_t len)
 void contender_open(void)
 {
 	guarantee = stream_option("safe") != NULL ? CORONET_SAFE : CORONET_AGREED;
+	needs_confirmed = stream_option("confirmed") != NULL;
 	if (stream_option("conf") != NULL) {
 		open_node();
 	}
@@ -109,8 +112,14 @@ static inline bool poll_group(struct group *g, void (*received)(const void *data
 				stream_fail("the group", "a host has left, and would never answer");
 			}
 			g->n_members = e->view->n_members;
+			g->confirms = e->view->confirms;
 		} else if (e->type == CORONET_MESSAGE && !e->own) {
 			received(e->data, e->len);
+		} else if (needs_confirmed && e->type == CORONET_MESSAGE && g == &timed) {
+			if (!e->confirmed) {
+				stream_fail("a message of its own", "delivered, but not confirmed");
+			}
+			stream_confirmed(e->data);
 		}
 	}
 	return n != 0;

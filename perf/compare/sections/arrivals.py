@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Messages at random times from one or both of two hosts, timed one way, beside Aeron."""
+"""Messages at random times from one or both of two hosts, timed one way, beside Aeron. SAFE
+messages are also timed until their sender has them confirmed, beside Aeron's round trip."""
 
 import re
 import subprocess
@@ -10,24 +11,28 @@ from itertools import groupby
 
 import hugepages
 import netns
+from faults import VOTES
 from results import Figures
 from section import (BASELINE, CORONET, HEADLINE_TURNS, P50, P99, Arrivals, Run, Section, Skipped,
                      Void)
 from sections.bypass import on_memif, two_cpus
 from sections.xdp import HUGEPAGES_MIB, BareDevice
-from stream_load import Aeron, AeronBuild, Contender, Embedded, Words, embedded_kind, schedule
+from stream_load import (Aeron, AeronBuild, Contender, Embedded, Memif, Words, embedded_kind,
+                         schedule)
 from testbed import Pair, Setup, Testbed
 
 ROWS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
         Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((8000, 500)),
-        Arrivals((5000, 5000), burst=20), Arrivals((5000, 5000), safe=True),
-        Arrivals((5000, 5000), loss=1))
+        Arrivals((5000, 5000), burst=20), Arrivals((5000, 0), safe=True),
+        Arrivals((5000, 5000), safe=True), Arrivals((5000, 5000), loss=1))
 SAMPLE_S = 1.0
 LATE, LATER = "later than 1 ms [%]", "more than without loss [%]"
 LOST = "datagrams lost [%]"
 RARE = "the rarer sender's p50 [us]"
 MULTIPLES = {P50: "p50 [× Aeron's]", P99: "p99 [× Aeron's]",
              RARE: "the rarer sender's p50 [× Aeron's]"}
+# The times until a sender has its receipt, by their names in the case that confirmed() names.
+RECEIPTS = {P50: "receipt_p50_ns", P99: "receipt_p99_ns"}
 AERON = "aeron"
 NODES = {"sockets": "sockets", "xdp": "AF_XDP", "memif": "memif"}
 RINGS = {"hot": "a hot ring", "ordinary": "an ordinary ring"}
@@ -46,6 +51,15 @@ def variant(row: Arrivals) -> str:
 
 def title(row: Arrivals) -> str:
     return f"{row.rates[0]:,} / {row.rates[1]:,}{variant(row)}"
+
+
+def confirmed(row: Arrivals) -> str:
+    return f"{title(row)}, confirmed"
+
+
+def titles(rows: Sequence[Arrivals]) -> list[str]:
+    """All cases that these rows fill."""
+    return [*map(title, rows), *(confirmed(row) for row in rows if row.safe)]
 
 
 def contenders(run: Run, bed: Testbed, aeron: AeronBuild | None) -> dict[str, Contender]:
@@ -73,25 +87,40 @@ def lines(run: Run, contender: Contender, cases: Sequence[str], turn: int) -> li
         contender.bed.detach_xdp()
 
 
-def options(row: Arrivals) -> Words:
-    """Only Coronet knows SAFE; the others send as always."""
-    return {"burst": row.burst, **({"safe": 1} if row.safe else {})}
+def for_row(contender: Contender, row: Arrivals) -> Contender:
+    """Only Coronet knows SAFE; the others send as always. It confirms nothing without quorum."""
+    words: Words = {"burst": row.burst}
+    if row.safe and isinstance(contender, (Embedded, Memif)) and contender.setup:
+        return replace(contender, setup=replace(contender.setup, extra=VOTES),
+                       more={**words, "safe": 1, "confirmed": 1})
+    return replace(contender, more=words)
+
+
+def receipts(line: dict[str, str]) -> Figures:
+    return {name: int(line[name]) / 1e3 for name in RECEIPTS.values() if name in line}
 
 
 def times(row: Arrivals, line: dict[str, str]) -> Figures:
     rarer = line.get(f"host{row.rates.index(min(row.rates)) + 1}_p50_ns")
     return {P50: int(line["p50_ns"]) / 1e3, P99: int(line["p99_ns"]) / 1e3,
             **({RARE: int(rarer) / 1e3} if rarer and row.rates[0] != row.rates[1] else {}),
-            LATE: 100 * int(line["late"]) / int(line["timed"])}
+            LATE: 100 * int(line["late"]) / int(line["timed"]), **receipts(line)}
 
 
 def measure(run: Run, contender: Contender, rows: Sequence[Arrivals], turn: int) -> list[Figures]:
-    """Neighbouring rows with the same options share a start."""
+    """Neighbouring rows with the same options share a start. Aeron's round trips get a start of
+    their own, since the answers would delay the messages that are timed one way."""
     found = []
-    for words, alike in groupby(rows, options):
-        found += lines(run, replace(contender, more=words),
-                       [f"{row.rates[0]}/{row.rates[1]}" for row in alike], turn)
-    return list(map(times, rows, found))
+    for _, group in groupby(rows, lambda row: (row.burst, row.safe)):
+        alike = list(group)
+        player = for_row(contender, alike[0])
+        cases = [f"{row.rates[0]}/{row.rates[1]}" for row in alike]
+        figures = list(map(times, alike, lines(run, player, cases, turn)))
+        if alike[0].safe and isinstance(contender, Aeron):
+            echoed = lines(run, replace(player, more={**player.more, "echo": 1}), cases, turn)
+            figures = [one_way | receipts(line) for one_way, line in zip(figures, echoed)]
+        found += figures
+    return found
 
 
 def with_multiples(turn: dict[str, Figures], names: dict[str, str]) -> dict[str, Figures]:
@@ -104,8 +133,13 @@ def with_multiples(turn: dict[str, Figures], names: dict[str, str]) -> dict[str,
 
 
 def record(run: Run, row: Arrivals, turn: dict[str, Figures]) -> None:
-    for system, figures in with_multiples(turn, MULTIPLES).items():
-        run.sheet.add(title(row), system, figures)
+    one_way = {system: {name: figures[name] for name in figures if name not in RECEIPTS.values()}
+               for system, figures in turn.items()}
+    back = {system: {name: figures[of] for name, of in RECEIPTS.items()}
+            for system, figures in turn.items() if RECEIPTS[P50] in figures}
+    for case, by_system in (title(row), one_way), (confirmed(row), back):
+        for system, figures in with_multiples(by_system, MULTIPLES).items():
+            run.sheet.add(case, system, figures)
 
 
 @contextmanager
@@ -137,7 +171,7 @@ def without_loss(run: Run, aeron: AeronBuild | None, rows: Sequence[Arrivals]) -
             for system, contender in every.items():
                 if todo := [row for row in rows if run.wants(title(row), system)
                             and (system != "bare" or max(row.rates) <= BARE_RATE_MAX)]:
-                    with run.attempt(map(title, todo), system):
+                    with run.attempt(titles(todo), system):
                         for row, figures in zip(todo, measure(run, contender, todo, turn)):
                             found[row][system] = figures
             for row in rows:
@@ -152,7 +186,7 @@ def with_loss(run: Run, aeron: AeronBuild | None, row: Arrivals) -> None:
         for turn in run.turns(HEADLINE_TURNS):
             found = {}
             for system, contender in every.items():
-                with run.attempt([title(row)], system):
+                with run.attempt(titles([row]), system):
                     calm, = measure(run, contender, [row], turn)
                     with losing(row.loss) as lost:
                         lossy, = measure(run, contender, [row], turn)
@@ -185,7 +219,7 @@ def hops(run: Run) -> None:
 
 HOPS = Section("hops", "messages at random times, in the simulator", hops, 10, RINGS)
 SECTION = Section(
-    "arrivals", "messages at random times, one way, beside Aeron", arrivals, 780, {
+    "arrivals", "messages at random times, one way, beside Aeron", arrivals, 870, {
         "bare": "the bare AF_XDP device", AERON: "Aeron, invoker",
         **{PREFIXES[system] + name: f"{of} on {device}" for name, device in NODES.items()
            for system, of in ((BASELINE, "baseline"), (CORONET, "Coronet"))}},

@@ -50,6 +50,11 @@ TOLD_LATE = "told late [s]"
 # taken longer, up to one interval [s].
 NO_ECHO, ECHO_INTERVAL = "device gives up after [s]", 8
 
+# From the last notice of a ring or a quorum until a host is switched off. If that ends two quorums,
+# they last as long as Pacemaker and its agent take, which varies with the host's load and disk.
+# Coronet's may last longer by as much as fencing has taken longer, up to this bound [s].
+FENCING, FENCING_SPREAD = "fencing takes [s]", 3
+
 # Beside the kinds of witness.c, the resource logs "started" and "stopped". The test notes "paused",
 # "resumed", "ended" for a daemon, and "off" for its host.
 Event = collections.namedtuple("Event", "time node kind numbers")
@@ -125,6 +130,13 @@ def told_late(events, begin):
     return max(first.values(), default=0) - min(first.values(), default=0)
 
 
+def fencing(events, begin):
+    """From the last notice until the first host is off after `begin`; 0 without either."""
+    off = min((e.time for e in events if e.kind == "off" and e.time > begin), default=0)
+    return off - max((e.time for e in events if e.kind == "quorum" and begin < e.time < off),
+                     default=off)
+
+
 def no_echo(log, begin):
     """From `begin` to the first echo that a device's log reports as missed since; 0 if none.
 
@@ -150,6 +162,8 @@ def takeover(events, node, n_nodes):
 def worse(coronet, corosync, early_by=0):
     """The harms of which Coronet has more. A return that is early_by seconds sooner is none."""
     if both := corosync.get("two quorums [s]"):
+        if coronet.get(FENCING) and corosync.get(FENCING):
+            both += min(max(coronet[FENCING] - corosync[FENCING], 0), FENCING_SPREAD)
         corosync = corosync | {"two quorums [s]": both + corosync.get(TOLD_LATE, 0)}
     if coronet.get(NO_ECHO) and corosync.get(NO_ECHO):
         later = min(max(coronet[NO_ECHO] - corosync[NO_ECHO], 0), ECHO_INTERVAL)

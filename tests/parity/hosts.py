@@ -306,6 +306,8 @@ class Hosts:
         measured[harms.WAIT] = harms.longest_wait(
             [self.events(node, "wrote", "application")
              for node in self.running - self.killed - self.crashed], begin)
+        if measured["two quorums [s]"] and self.fenced:
+            measured[harms.FENCING] = harms.fencing(self.history(), begin)
         logs = "".join(self.output(node, "daemon").read_text() for node in self.nodes)
         return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
                 "rebooted": len(self.rebooted),

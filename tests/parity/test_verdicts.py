@@ -58,6 +58,20 @@ def told_late():
                     ("Unsafe", {BOTH: 19} | late, {BOTH: 15}), ("Unsafe", {BOTH: 3}, late))
 
 
+def fencing():
+    """Two quorums may last longer only by as much as fencing has, and within a bound."""
+    def figures(both, took):
+        return {BOTH: both, harms.FENCING: took}
+
+    events = [*harms.parse(1, "0 quorum 1 4 1 2\n7 quorum 1 8 1\n10 off\n"),
+              *harms.parse(2, "0 quorum 1 4 1 2\n8 quorum 1 8 2\n15 quorum 1 16 2\n")]
+    expect_equal("the times", [harms.fencing(events, begin) for begin in (1, 9, 11)], [2, 0, 0])
+    quick = figures(1, 1)
+    expect_verdicts(ROW(), ("ok", figures(3, 3), quick), ("Unsafe", figures(3, 1), quick),
+                    ("Unsafe", figures(6, 6), quick), ("Unsafe", figures(3, 3), {BOTH: 1}),
+                    ("Unsafe", figures(3, 3), figures(0, 1)))
+
+
 def no_echo():
     """Messages may wait longer only by as much as the device has, and by one interval at most."""
     def figures(wait, device):
@@ -136,6 +150,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", help="parts whose names contain this text")
     checks.run_parts([(part.__name__, part)
-                      for part in (no_ring, told_late, no_echo, by_chance, repeats, crashes,
-                                   paced)],
+                      for part in (no_ring, told_late, fencing, no_echo, by_chance, repeats,
+                                   crashes, paced)],
                      parser.parse_known_args()[0].only)

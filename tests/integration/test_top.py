@@ -12,6 +12,10 @@ import termios
 import vsrun
 
 TIMEOUT = 60
+# A shell with job control. It also goes on when SIGSTOP from outside has stopped a job, so
+# `again COMMAND` runs its command for as long as that is how the last one has ended.
+JOBS = (f'set -m; again() {{ s=$?; while [ $s = {128 + signal.SIGSTOP} ]; do "$@"; s=$?; done; '
+        'return $s; }; ')
 
 
 class Terminal:
@@ -104,7 +108,8 @@ def signals(run):
 
 
 def suspend(run):
-    with terminal(run, 'set -m; "$0" top --interval 3600; echo suspended; read -r _; fg') as t:
+    script = '"$0" top --interval 3600; again fg; echo suspended; read -r _; fg; again fg'
+    with terminal(run, JOBS + script) as t:
         t.wait_reading_keys()
         t.type(b"\x1a")
         t.wait_output(b"suspended")
@@ -117,9 +122,9 @@ def suspend(run):
 
 def not_its_keyboard(run):
     """In a pipeline or in the background, the q is left for the shell."""
-    for command in ("| cat", "& wait"):
-        script = f'set -m; "$0" top --interval 0.1 --count 1 {command}; read -r l; echo "read $l."'
-        with terminal(run, script) as t:
+    for command in ("| cat; again fg", "& wait $!; again wait $!"):
+        script = f'"$0" top --interval 0.1 --count 1 {command}; read -r l; echo "read $l."'
+        with terminal(run, JOBS + script) as t:
             t.type(b"q\n")
             t.wait_output(b"token rotation")
             t.wait_output(b"read q.")

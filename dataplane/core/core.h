@@ -75,6 +75,8 @@ struct cn_source_ops {
 	/** As next(), but only a marked message; NULL also if next() has named another. */
 	const struct cn_out *(*next_marked)(void *env);
 	uint32_t (*backlog)(void *env); /**< bytes that wait, roughly */
+	/** As in struct cn_totem_ops. Needed only with CN_FEATURE_HOT_SAFE. */
+	bool (*is_last)(void *env);
 	/** Part of the window that local receivers ask to leave unused; see cn_totem_slow(). */
 	uint32_t (*slow)(void *env);
 	/** When poll() should be called although nothing wakes us; CN_NEVER: only on a wake-up. */

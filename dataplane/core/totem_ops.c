@@ -135,6 +135,13 @@ static bool op_interleave(void *env, struct cn_batch_space *space)
 	return c->conf.source->interleave(c->conf.source_env, space);
 }
 
+static bool op_is_last(void *env)
+{
+	struct cn_core *c = env;
+
+	return c->conf.source->is_last(c->conf.source_env);
+}
+
 static uint32_t op_backlog(void *env, enum cn_out_set set)
 {
 	struct cn_core *c = env;
@@ -222,6 +229,7 @@ const struct cn_totem_ops cn_core_totem_ops = {
 	.done_batch = op_done_batch,
 	.interleave = op_interleave,
 	.backlog = op_backlog,
+	.is_last = op_is_last,
 	.mark = op_mark,
 	.ready = op_ready,
 	.deliver = op_deliver,

@@ -16,14 +16,23 @@ static bool is_up_to_date(const struct cn_totem *t)
 	return t->ring->aru == t->park.seq && t->ring->high_seq == t->park.seq;
 }
 
-/** An older holder would number a SAFE message as AGREED. A half-sent one has to go on in our own
- * frames. */
+/**
+ * An older holder would number a SAFE message as AGREED. And an offer takes only the first message
+ * of a batch, so the others would need a second round of acknowledgements.
+ */
+static bool may_offer_safe(const struct cn_totem *t)
+{
+	return cn_instance_has_hot_safe(t) && t->ops->is_last(t->env);
+}
+
+/** A half-sent message has to go on in our own frames. */
 static bool qualifies(const struct cn_totem *t, const struct cn_out *out)
 {
 	uint32_t len = out->head_len + out->body_len;
 
-	return (!out->safe || cn_instance_has_hot_safe(t)) && t->tx[CN_OUT_NORMAL].off == 0 &&
-	       len <= CN_OFFER_MAX && CN_PARK_WIRE_OFFER_BYTES(len) <= t->conf.mcast_max;
+	return t->tx[CN_OUT_NORMAL].off == 0 && len <= CN_OFFER_MAX &&
+	       CN_PARK_WIRE_OFFER_BYTES(len) <= t->conf.mcast_max &&
+	       (!out->safe || may_offer_safe(t));
 }
 
 bool cn_offer_make(struct cn_totem *t, struct cn_park_packet *m)
@@ -71,6 +80,7 @@ void cn_offer_receive(struct cn_totem *t, const struct cn_park_packet *m, cn_ns 
 	cn_park_stamp_frames(t, 1, now);
 	cn_park_pass(t, false, now);
 	cn_assert(t->park.state == CN_PARK_ELSEWHERE && t->park.handover.target == m->nodeid);
+	t->park.left_with_turn = (m->flags & CN_PARK_SAFE) != 0;
 	t->stats.offers_accepted++;
 	t->stats.safe_offers_accepted += (m->flags & CN_PARK_SAFE) != 0;
 }

@@ -115,6 +115,7 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 	p->open.at = 0;
 	p->open_retry.at = 0;
 	p->other_bursts = 0;
+	p->left_with_turn = false;
 	cn_park_wanted(t, &t->park_peers[idx], false);
 	cn_park_packet_init(t, t->ring->members[idx], CN_PARK_HANDOVER, now, &p->handover);
 	p->handover.token_seq++;
@@ -231,10 +232,12 @@ void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
 /**
  * Does the token come back from a turn of a dialogue? Not if the other member had nothing to send.
  * Nor if it sent again and again: then this node is a rare sender, which an offer serves better.
+ * A SAFE message that we numbered for it was its turn. Otherwise only one of the two would begin to
+ * send the token along, and each message would wait for it half of the time.
  */
 static bool was_answered(const struct cn_totem *t, const struct cn_park_packet *m)
 {
-	return m->seq != t->park.handover.seq &&
+	return (m->seq != t->park.handover.seq || t->park.left_with_turn) &&
 	       (t->park.other_bursts <= ANSWER_BURSTS_MAX || !cn_instance_is_hot(t));
 }
 

@@ -96,6 +96,7 @@ struct cn_park {
 	struct cn_park_retry handover_retry; /**< runs until `handover` is known to have arrived */
 	struct cn_park_packet handover;      /**< the last that we sent */
 	enum cn_park_loan loan;
+	bool left_with_turn;    /**< it left with its target's SAFE message, which was offered */
 	uint32_t former_holder; /**< whom our frames invite to offer; node id */
 	uint32_t bursts;        /**< times that we have sent since the token came */
 	uint32_t other_bursts;  /**< times that others have sent since it left */

@@ -92,6 +92,9 @@ struct cn_totem_ops {
 	bool (*interleave)(void *env, struct cn_batch_space *space);
 	/** Bytes that wait in this set, roughly, but 0 only if no message does. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);
+	/** True if nothing waits behind next()'s normal message. Only called with
+	 * CN_FEATURE_HOT_SAFE. */
+	bool (*is_last)(void *env);
 	/** Marks the waiting messages, at least the first. Only called with CN_FEATURE_PARK. */
 	void (*mark)(void *env);
 

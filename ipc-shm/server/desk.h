@@ -133,6 +133,9 @@ bool cn_desk_interleave(void *desk, struct cn_batch_space *space);
 void cn_desk_show(void *desk, uint32_t max);
 /** Source. @return bytes that wait to be sent @role owner */
 uint32_t cn_desk_backlog(void *desk);
+/** Source. @return true if cn_desk_next()'s message is a client's, and the only one that waits.
+ * @role owner */
+bool cn_desk_is_last(void *desk);
 /** Source. @return part of the window to leave unused [1/CN_SLOW_ALL] @role owner */
 uint32_t cn_desk_slow(void *desk);
 /** Source. @return when to poll although nothing rings, or CN_NEVER @role owner */

@@ -368,6 +368,14 @@ uint32_t cn_desk_backlog(void *desk)
 	return cn_desk_port_waits(d) ? with_port(d, bytes) : (uint32_t)CN_MIN(bytes, UINT32_MAX);
 }
 
+bool cn_desk_is_last(void *desk)
+{
+	const struct cn_desk *d = desk;
+
+	return d->cur != NULL && !d->cur_last && !d->cur_report &&
+	       cn_desk_backlog(desk) == CN_SPSC_VAR_BYTES(d->cur_rec.len);
+}
+
 uint32_t cn_desk_slow(void *desk)
 {
 	return ((struct cn_desk *)desk)->slow;

@@ -115,6 +115,12 @@ static uint32_t op_backlog(void *env, enum cn_out_set set)
 	return w.waits * 1905;
 }
 
+static bool op_is_last(void *env)
+{
+	(void)env;
+	return w.waits == 1;
+}
+
 static void op_deliver(void *env, const struct cn_msg *m)
 {
 	volatile uint8_t sum = 0;
@@ -154,6 +160,7 @@ static const struct cn_totem_ops ops = {
 	.next = op_next,
 	.done = op_done,
 	.backlog = op_backlog,
+	.is_last = op_is_last,
 	.interleave = op_interleave,
 	.mark = op_mark,
 	.deliver = op_deliver,

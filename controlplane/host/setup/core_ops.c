@@ -147,6 +147,7 @@ const struct cn_source_ops cn_core_ops_source = {
 	.mark = cn_desk_mark,
 	.next_marked = cn_desk_next_marked,
 	.backlog = cn_desk_backlog,
+	.is_last = cn_desk_is_last,
 	.slow = cn_desk_slow,
 	.deadline = cn_desk_deadline,
 	.arm = cn_desk_arm,

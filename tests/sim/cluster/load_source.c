@@ -228,6 +228,14 @@ static uint32_t src_backlog(void *env)
 	return bytes;
 }
 
+static bool src_is_last(void *env)
+{
+	struct cn_load *l = env;
+
+	return l->turn != NULL && !l->farewell &&
+	       src_backlog(l) == first_request(l->turn)->req.len + 200;
+}
+
 static uint32_t src_slow(void *env)
 {
 	struct cn_load *l = env;
@@ -283,6 +291,7 @@ const struct cn_source_ops cn_load_source = {
 	.mark = src_mark,
 	.next_marked = src_next_marked,
 	.backlog = src_backlog,
+	.is_last = src_is_last,
 	.slow = src_slow,
 	.deadline = src_deadline,
 	.arm = src_arm,

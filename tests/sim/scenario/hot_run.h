@@ -71,7 +71,7 @@ struct hot_cost hot_play_arrivals(struct hot_run *r, uint32_t n_senders, cn_ns m
 
 /* hot_safe.c */
 
-/** Plays H8 to H11. */
+/** Plays H8 to H12. */
 void hot_safe_check(void);
 
 /** Prints what SAFE messages cost, beside AGREED ones and beside a ring with release 0.8.0. */

@@ -9,6 +9,8 @@
  * H10 With random loss, or a member that stalls, it is no slower than with that release.
  * H11 A lost acknowledgement costs a hop where the holder sends its notice anyway, and a timeout
  *     where the token has left with the frame.
+ * H12 Batches take no more datagrams than with that release. Two senders that each wait for their
+ *     own message, and then pause, get the token without asking.
  */
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/cluster/node.h"
@@ -151,6 +153,77 @@ static void check_impaired(struct hot_ring ring)
 	}
 }
 
+/** @return the datagrams of batches of two messages from two senders */
+static double batches(struct hot_ring ring)
+{
+	struct hot_run r;
+	uint32_t from;
+	uint32_t n;
+
+	hot_open(&r, &ring);
+	from = r.sim->trace.rec.n;
+	for (uint32_t i = 0; i < 100; i++) {
+		hot_submit(&r, 1 + i % 2);
+		hot_submit(&r, 1 + i % 2);
+		cn_scenario_wait(r.sim, 10 * HOP);
+	}
+	n = hot_datagrams_since(&r, from, true);
+	hot_finish(&r, "safe_batches");
+	return n;
+}
+
+/** H12. */
+static void check_batches(void)
+{
+	struct hot_ring ring = {.n_nodes = 4, .safe = true};
+	const double now = batches(ring);
+
+	ring.has_080 = true;
+	expect_of_runs(&ring, "H12", "times the datagrams of batches", now / batches(ring), 1.01);
+}
+
+/** Nodes 1 and 2 each send n more messages, `pause` after they have delivered their last. */
+static void play_closed_loops(struct hot_run *r, cn_ns *due, uint32_t n, cn_ns pause)
+{
+	const struct cn_trace *t = &r->sim->trace;
+	const cn_ns until = r->sim->now + n * (pause + LOW_LOAD);
+
+	for (uint32_t at = t->rec.n, left = 2 * n; left != 0 && r->sim->now < until;) {
+		for (uint32_t i = 0; i < 2; i++) {
+			if (due[i] <= r->sim->now) {
+				due[i] = CN_NEVER;
+				hot_submit(r, i + 1);
+				left--;
+			}
+		}
+		cn_scenario_wait(r->sim, HOP / 10);
+		for (; at < t->rec.n; at++) {
+			const struct cn_trace_rec *rec = &t->rec.at[at];
+
+			if (rec->kind == CN_TR_DELIVER &&
+				t->msg.at[rec->msg].sender == t->proc.at[rec->proc].node) {
+				due[t->msg.at[rec->msg].sender - 1] = rec->at + pause;
+			}
+		}
+	}
+}
+
+/** H12. The first messages are offered, until both have seen that they take turns. */
+static void check_closed_loops(uint32_t n_nodes, cn_ns pause)
+{
+	cn_ns due[2] = {0};
+	struct hot_run r;
+	cn_ns began;
+
+	hot_open(&r, &(struct hot_ring){.n_nodes = n_nodes, .safe = true});
+	play_closed_loops(&r, due, 20, pause);
+	began = r.sim->now;
+	play_closed_loops(&r, due, 50, pause);
+	hot_expect_at_most(&r, "H12", "hops until a sender has its message",
+		(double)(r.sim->now - began - 50 * pause) / (50 * HOP), 2.3);
+	hot_finish(&r, "closed_loops");
+}
+
 /** Node 1 has the token, and node 2 is invited to offer. @return the next record of the trace */
 static uint32_t invite_node_2(struct hot_run *r)
 {
@@ -223,6 +296,10 @@ void hot_safe_check(void)
 		check_impaired(rings[i]);
 	}
 	check_flood();
+	check_batches();
+	for (uint32_t n_nodes = 2; n_nodes <= 4; n_nodes++) {
+		check_closed_loops(n_nodes, 5 * HOP);
+	}
 	check_lost_ack((struct hot_ring){.n_nodes = 5, .multicast = true}, 1, 4, 3);
 	check_lost_ack((struct hot_ring){.n_nodes = 8}, 2, 1, 2.0 * HOT / HOP);
 	for (uint32_t sender = 1; sender <= 2; sender++) {

@@ -585,6 +585,7 @@ static void start(void *env, uint64_t arg)
 	n->joins = 0;
 	n->paused_until = 0;
 	n->hung_until = 0;
+	n->tail_ring = (struct cn_ring_id){0}; /* without its storage, a node reuses ring ids */
 	n->tail_open = false;
 	n->cut = false;
 	n->short_ring = false;

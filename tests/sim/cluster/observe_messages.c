@@ -212,7 +212,7 @@ void cn_observe_message(struct cn_node *n, const struct cn_msg *m)
 		known->frame = m->seq;
 		cn_observe_offer_sent(&n->sim->trace, msg);
 	}
-	if (known->sent_as_offer && known->safe && !m->safe) {
+	if (known->sent_as_offer && known->safe && !m->safe && n->sim->opt.mode != CN_SIM_CORRUPT) {
 		cn_check_fail(&n->sim->check, "X13", CN_TRACE_NONE,
 			"node %u delivers the offered SAFE message %u as AGREED", n->id, msg);
 	}

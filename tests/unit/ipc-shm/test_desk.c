@@ -342,23 +342,6 @@ static void reply__ahead_of_what_waits__in_the_slot(void **state)
 	assert_int_equal(cn_desk_backlog(desk), 0);
 }
 
-static void is_last__messages_of_any_client_behind__false(void **state)
-{
-	(void)state;
-	struct cn_fake_client *a = attach();
-	struct cn_fake_client *b = attach();
-
-	assert_true(cn_fake_client_put(a, CN_FAKE_SEND, "1", 1));
-	assert_true(cn_fake_client_put(a, CN_FAKE_SEND, "2", 1));
-	assert_true(cn_fake_client_put(b, CN_FAKE_SEND, "a longer message", 16));
-	(void)poll_desk();
-	for (unsigned left = 3; left != 0; left--) {
-		assert_non_null(cn_desk_next(desk));
-		assert_int_equal(cn_desk_is_last(desk), left == 1);
-		assert_int_not_equal(send_one(), 0);
-	}
-}
-
 static void next__clients_in_turn__by_bytes_after_the_port(void **state)
 {
 	(void)state;
@@ -791,7 +774,6 @@ int main(void)
 		T(event__no_room__sent_later_in_order),
 		T(command__unknown__asserts),
 		T(reply__ahead_of_what_waits__in_the_slot),
-		T(is_last__messages_of_any_client_behind__false),
 		T(next__clients_in_turn__by_bytes_after_the_port),
 		T(poll__message_in_the_port__is_work_until_it_is_counted),
 		T(next__nothing_to_send_at_its_turn__dropped),

@@ -271,6 +271,19 @@ static void barrier__of_a_held_client__delays_nobody_until_it_resumes(void **sta
 	assert_string_equal(drain(9), "ABd");
 }
 
+static void is_last__a_message_of_any_client_behind__false(void **state)
+{
+	(void)state;
+	assert_true(cn_desk_is_last(desk));
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	submit(FIRST, CN_FAKE_SEND, 'b', 10);
+	for (unsigned left = 3; left != 0; left--) {
+		assert_non_null(cn_desk_next(desk));
+		assert_int_equal(cn_desk_is_last(desk), left == 1);
+		cn_desk_sent(desk);
+	}
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -288,6 +301,7 @@ int main(void)
 		T(barrier__two_clients_call_in_turn__their_messages_alternate),
 		T(barrier__after_each_message_of_a_flood__starves_nobody),
 		T(barrier__of_a_held_client__delays_nobody_until_it_resumes),
+		T(is_last__a_message_of_any_client_behind__false),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

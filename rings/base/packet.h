@@ -55,6 +55,7 @@ enum cn_packet_kind {
 	CN_PACKET_PROBE_ASK = 0x13,     /**< same */
 	CN_PACKET_PROBE_ANSWER = 0x14,  /**< same */
 	CN_PACKET_SEGMENT = 0x15,       /**< same */
+	CN_PACKET_LINK_PROBE = 0x16,    /**< dataplane/transport/rdma/rdma_probe.h */
 	CN_PACKET_DETECTOR_LAST = 0x1F, /**< the values up to here are reserved for the detector */
 	CN_PACKET_PROGRESS = 0x30,      /**< dataplane/cpg/progress_wire.h */
 	CN_PACKET_DIRECT = 0x31         /**< dataplane/cpg/direct_wire.h */

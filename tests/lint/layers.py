@@ -130,6 +130,7 @@ EXCEPTIONS = [
     ("dataplane/transport", "dataplane/transport/rdma/rdma_conf.h", "same"),
     ("dataplane/transport/knet", "dataplane/detector/path_mtu/mtu_search.h",
      "one way to choose the lengths of probes; it knows nothing of the detector"),
+    ("dataplane/transport/rdma", "dataplane/detector/path_mtu/mtu_search.h", "same"),
     ("controlplane/embedded", "ipc-shm/client/local_node.h",
      "libcoronet calls the node by the table that it fills"),
     ("ipc-shm/replication/consensus", "ipc-shm/replication/disk_log/entry.h",

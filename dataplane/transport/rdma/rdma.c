@@ -11,6 +11,7 @@
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
@@ -257,6 +258,7 @@ static void doubt_group(struct cn_transport *t)
 static enum cn_link_state rdma_check(struct cn_transport *t, bool rebuild)
 {
 	(void)rebuild; /* connections are looked after all the time */
+	cn_rdma_mtu_check(t);
 	doubt_group(t);
 	return t->up ? CN_LINK_UP : t->failed ? CN_LINK_FAILED : CN_LINK_DOWN;
 }

@@ -4,7 +4,8 @@
  * rdma_mem.c owns the buffers, rdma_port.c opens the device, rdma_depth.c sizes its queues,
  * rdma_sq.c and rdma_rq.c post, rdma_tx.c and rdma_rx.c move frames, rdma_cm.c makes connections,
  * rdma_thread.c runs it. rdma_bulk.h describes the second connection, for direct datagrams.
- * rdma_dual.h joins two such transports for a node with two links.
+ * rdma_probe.h and rdma_mtu.h measure the link. rdma_dual.h joins two such transports for a node
+ * with two links.
  *
  * Threads. The poll thread (role data) posts and polls. All that can block or allocate
  * (connections, queue pairs, address handles, events of the device) belongs to the connection
@@ -40,6 +41,9 @@
 
 /** Longest token that can be held back [bytes]. */
 #define CN_RDMA_TOKEN_MAX 1024u
+
+/** The largest MTU that a port can have [bytes]. */
+#define CN_RDMA_MTU_MAX 4096u
 
 /** A slot for an address handle. */
 struct cn_rdma_ah {
@@ -161,7 +165,8 @@ struct cn_rdma_cm {
 	enum cn_rdma_repair repair;
 	cn_ns open_at; /**< next attempt, if the port is shut */
 	cn_ns open_backoff;
-	cn_ns opened_at; /**< when the last one succeeded */
+	cn_ns opened_at;    /**< when the last one succeeded */
+	cn_ns check_mtu_at; /**< when the paths are searched again; 0: not set yet */
 	uint32_t next_serial;
 	uint32_t n_conns;
 	uint32_t n_draining; /**< links whose last receive is awaited */
@@ -191,8 +196,10 @@ struct cn_transport {
 	struct cn_rdma_link *by_qpn[CN_RDMA_LINKS]; /**< chains */
 	uint32_t n_stopped; /**< queue pairs that are stopped, with completions still to come */
 	bool halted;        /**< the one for datagrams is among them */
-	bool untold;        /**< a peer is to be told whether we hear it by multicast */
+	bool untold;        /**< a peer is owed something; see cn_rdma_tx_group() */
 	uint32_t datagram;  /**< longest that all connected peers take [bytes] */
+	uint32_t narrowest; /**< the same that also passes every path [bytes] */
+	bool all_probes;    /**< all known peers take link probes */
 	bool all_bulk;      /**< the port and all known peers take bulk connections */
 	struct cn_rdma_sq ud;
 	struct ibv_ah *group;         /**< NULL: not joined */
@@ -212,10 +219,11 @@ struct cn_transport {
 	uint32_t suspect[CN_NODES_MAX];
 	struct cn_loop loop;
 	struct cn_rdma_token token;
-	struct cn_keyring *keys;     /**< never NULL */
-	struct cn_keyring keys_seen; /**< as of the last review; only compared */
-	uint32_t overhead;           /**< of a sealed message then [bytes] */
-	bool auth_required;          /**< it accepted only sealed messages then; atomic */
+	uint8_t probe_bytes[CN_RDMA_MTU_MAX]; /**< a link probe; only its header is written */
+	struct cn_keyring *keys;              /**< never NULL */
+	struct cn_keyring keys_seen;          /**< as of the last review; only compared */
+	uint32_t overhead;                    /**< of a sealed message then [bytes] */
+	bool auth_required;                   /**< it accepted only sealed messages then; atomic */
 	struct cn_rdma_sealer sealer;
 	char device[IBV_SYSFS_NAME_MAX]; /**< its name at the start */
 	uint32_t stats_at;               /**< place of the first counter on the statistics page */

@@ -21,7 +21,8 @@
 /** @return the bulk connection beside a main one; NULL: none can send. @role data */
 static inline struct cn_rdma_link *cn_rdma_bulk_of(const struct cn_rdma_link *l)
 {
-	return l->bulk.state == CN_RDMA_BULK_OPEN ? l->bulk.link : NULL;
+	/* Bundles fill their packets, which a narrow path would not carry. */
+	return l->bulk.state == CN_RDMA_BULK_OPEN && l->piece == l->elem ? l->bulk.link : NULL;
 }
 
 /** A direct datagram is for the peer of this main connection. @role data */

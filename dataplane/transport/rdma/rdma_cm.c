@@ -11,6 +11,7 @@
 #include "dataplane/transport/rdma/rdma_bulk_cm.h"
 #include "dataplane/transport/rdma/rdma_group.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "dataplane/transport/rdma/rdma_nodes.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
@@ -531,6 +532,9 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	case CN_RDMA_NOTE_BULK_ERROR:
 		cn_rdma_qp_report(m, &n);
 		break;
+	case CN_RDMA_NOTE_NARROW:
+		cn_rdma_mtu_report(m, &n);
+		break;
 	case CN_RDMA_NOTE_FILLED:
 		if (cn_rdma_states_manage(n.p, CN_RDMA_STAGE_FILLED)) {
 			greet(m, n.p, now);
@@ -673,6 +677,7 @@ cn_ns cn_rdma_cm_step(struct cn_rdma_cm *m, cn_ns now)
 		start_listening(m, now);
 		at = cn_ns_min(at, m->listening ? keep_connected(m, now) : m->listen_at);
 		at = cn_ns_min(at, cn_rdma_bulk_cm_keep(m, now));
+		at = cn_ns_min(at, cn_rdma_mtu_keep(m, now));
 	}
 	show_stats(m);
 	return at;

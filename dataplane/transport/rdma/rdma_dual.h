@@ -20,6 +20,15 @@
 /** Tokens and the like that are kept for a failover. */
 #define CN_RDMA_KEPT 16U
 
+/** The numbered probes of one connection, in both directions. Zeroed: there was none yet. */
+struct cn_rdma_probing {
+	uint16_t sent;     /**< number of our last one */
+	uint16_t received; /**< number of the peer's last one */
+	bool has_received;
+	bool is_after_group;   /**< the group was probed since our last one */
+	uint32_t group_misses; /**< probes of the group in a row that the peer sent in vain */
+};
+
 /** One rail to one peer, beside what linkstate.h has. */
 struct cn_rdma_path {
 	struct cn_rdma_peer *peer;    /**< in that rail; NULL: it has no address there */
@@ -27,6 +36,7 @@ struct cn_rdma_path {
 	uint16_t number;              /**< of the last ping */
 	cn_ns sent_at[CN_RDMA_PINGS]; /**< by number; 0: no pong is expected */
 	cn_ns avoided_at;             /**< when data left this silent rail; 0: it has not */
+	struct cn_rdma_probing probing;
 	struct cn_link_counters pings;
 	struct cn_link_counters pongs;
 };
@@ -53,6 +63,7 @@ struct cn_rdma_dual {
 	struct cn_transport *rail[CN_RDMA_RAILS];
 	const cn_ns *clock;     /**< as in struct cn_rdma_conf */
 	cn_ns review_at;        /**< when the routes need their next review */
+	cn_ns probe_group_at;   /**< when the rails' groups are probed next */
 	uint32_t first;         /**< the rail that the next rx() reads first */
 	uint32_t all_rails;     /**< those of all routes */
 	uint32_t ordered_rails; /**< those of the routes whose peers answer */

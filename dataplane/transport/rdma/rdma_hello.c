@@ -24,6 +24,7 @@ void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 			CN_RDMA_HELLO_PATH_MTU | CN_RDMA_HELLO_DIRECT |
 			(m->t->conf.detector && m->port->conf.watched ? CN_RDMA_HELLO_WATCHED : 0) |
 			(m->t->dual != NULL ? CN_RDMA_HELLO_PINGS : 0) |
+			(m->port->iwarp ? 0 : CN_RDMA_HELLO_PROBES) |
 			(m->port->bulk_lack == NULL ? CN_RDMA_HELLO_BULK : 0))};
 }
 
@@ -42,6 +43,7 @@ bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
 	l->takes_direct = (ntohl(h.flags) & CN_RDMA_HELLO_DIRECT) != 0;
 	l->takes_bulk = (ntohl(h.flags) & CN_RDMA_HELLO_BULK) != 0;
 	l->takes_pings = (ntohl(h.flags) & CN_RDMA_HELLO_PINGS) != 0;
+	l->takes_probes = (ntohl(h.flags) & CN_RDMA_HELLO_PROBES) != 0;
 	l->watched = (ntohl(h.flags) & CN_RDMA_HELLO_WATCHED) != 0;
 	l->ud_qpn = ntohl(h.ud_qpn);
 	l->elem = ntohl(h.elem);

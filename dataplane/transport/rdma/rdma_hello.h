@@ -19,6 +19,8 @@
 #define CN_RDMA_HELLO_WATCHED 8u
 /** The sender has two links, and answers pings (rdma_routes.h). */
 #define CN_RDMA_HELLO_PINGS 16u
+/** The sender takes link probes (rdma_probe.h), and the words that belong to them. */
+#define CN_RDMA_HELLO_PROBES 32u
 /** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
 #define CN_RDMA_HELLO_ELEM_MIN 1024u
 

@@ -17,12 +17,16 @@ struct cn_room cn_rdma_tx_direct_room(
 /** The same. @return as there. @role data */
 uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 
-/** Tells peers what has changed: how we hear their multicasts, our offer, and the state of their
- * bulk connections. @role data */
+/** Tells peers what has changed: how we hear their multicasts, our offer, the state of their
+ * bulk connections, and the next step of an MTU's search. @role data */
 void cn_rdma_tx_group(struct cn_transport *t);
 
 /** Adds a word to a connection's batch. @return false: no room, or no buffer. @role data */
 CN_MUST_CHECK bool cn_rdma_tx_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
+
+/** Sends a link probe to a peer, or to the group if NULL. @return false: no room. @role data */
+CN_MUST_CHECK bool cn_rdma_tx_probe(
+	struct cn_transport *t, const struct cn_rdma_peer *p, struct cn_frame *f);
 
 /** Posts everything, and ends connections whose queue has failed. @role data */
 void cn_rdma_tx_flush(struct cn_transport *t);

@@ -9,6 +9,7 @@
 #include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_bulk_mem.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_routes.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
@@ -50,15 +51,18 @@ struct cn_rdma_link *cn_rdma_link_by_qpn(struct cn_transport *t, uint32_t qpn)
 	return l;
 }
 
-/** Finds what every node that is connected takes. */
-static void settle_datagram(struct cn_transport *t)
+void cn_rdma_link_settle(struct cn_transport *t)
 {
 	t->datagram = t->face.mtu;
+	t->narrowest = t->face.mtu;
 	t->all_bulk = t->face.bulk;
+	t->all_probes = true;
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		if (t->peer[i].known) {
 			t->datagram = CN_MIN(t->datagram, t->peer[i].mtu);
 			t->all_bulk = t->all_bulk && t->peer[i].takes_bulk;
+			t->narrowest = CN_MIN(t->narrowest, cn_rdma_mtu_of(t, &t->peer[i]));
+			t->all_probes = t->all_probes && t->peer[i].takes_probes;
 		}
 	}
 }
@@ -149,9 +153,10 @@ static void learn(struct cn_transport *t, struct cn_rdma_peer *p, const struct c
 	p->known = true;
 	p->in_group = l->in_group;
 	p->takes_bulk = l->takes_bulk;
+	p->takes_probes = l->takes_probes;
 	p->mtu = l->mtu;
 	p->ud_qpn = l->ud_qpn;
-	settle_datagram(t);
+	cn_rdma_link_settle(t);
 }
 
 /** Enters a connection into the tables by which completions find it. */
@@ -215,6 +220,7 @@ void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 	p->ah = l->ah;
 	t->untold = true;
 	learn(t, p, l);
+	cn_rdma_mtu_start(t, l);
 	cn_rdma_routes_on_change(t);
 }
 
@@ -248,7 +254,8 @@ static void take_address(struct cn_transport *t, const struct cn_rdma_note *n)
 	p->ud_qpn = n->b;
 	p->ah = n->p;
 	p->takes_bulk = false;
-	settle_datagram(t);
+	p->takes_probes = false;
+	cn_rdma_link_settle(t);
 }
 
 static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
@@ -313,7 +320,7 @@ void cn_rdma_link_port(struct cn_transport *t)
 		.mtu = p->mtu,
 		.rq_depth = p->rq_depth,
 		.gid = p->gid};
-	settle_datagram(t);
+	cn_rdma_link_settle(t);
 	if (!t->shut) {
 		cn_rdma_rq_refill(t);
 		cn_rdma_bulk_mem_refill(t);
@@ -443,6 +450,9 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 	case CN_RDMA_NOTE_RETIRE:
 		cn_rdma_ah_retire(t, n->p, n->ah);
 		break;
+	case CN_RDMA_NOTE_CHECK_MTU:
+		cn_rdma_mtu_check(t);
+		break;
 	default:
 		cn_assert(false); /* the others go the other way */
 	}
@@ -502,7 +512,7 @@ int cn_rdma_link_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t
 		to_gid(&p[i].addr, to->gid);
 		t->n_peers++;
 	}
-	settle_datagram(t);
+	cn_rdma_link_settle(t);
 	memcpy(t->later, p, n * sizeof p[0]);
 	t->n_later = n;
 	t->peers_late = true;

@@ -23,6 +23,9 @@ void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l);
 /** Makes a connection that can send its peer's, in place of an older one. @role data */
 void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l);
 
+/** Finds what every known peer takes: sets `datagram` and what follows it. @role data */
+void cn_rdma_link_settle(struct cn_transport *t);
+
 /** Gives back the pieces of a frame that will not become complete. @role data */
 void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l);
 

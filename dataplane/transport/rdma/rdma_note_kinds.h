@@ -29,9 +29,11 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_TAKEN,  /**< the list of nodes is taken: there may be another */
 	CN_RDMA_NOTE_SHUT,   /**< the port's queues have failed: let go of them */
 	CN_RDMA_NOTE_OPENED, /**< it has new ones */
-	CN_RDMA_NOTE_ADDRESS, /**< node a is reached by address handle p (NULL: not) and b */
-	CN_RDMA_NOTE_RETIRE,  /**< handle ah replaces the one in struct cn_rdma_ah p */
-	CN_RDMA_NOTE_RETIRED, /**< no datagram uses that one any more */
+	CN_RDMA_NOTE_ADDRESS,   /**< node a is reached by address handle p (NULL: not) and b */
+	CN_RDMA_NOTE_RETIRE,    /**< handle ah replaces the one in struct cn_rdma_ah p */
+	CN_RDMA_NOTE_CHECK_MTU, /**< search the MTU of every path again */
+	CN_RDMA_NOTE_NARROW,    /**< the path to node a carries b of c bytes; b = 0: all */
+	CN_RDMA_NOTE_RETIRED,   /**< no datagram uses that one any more */
 	CN_RDMA_NOTE_ERROR, /**< a request for node a (0: datagrams) failed: status b, vendor's c */
 	CN_RDMA_NOTE_BULK_ERROR,  /**< the same on a bulk connection */
 	CN_RDMA_NOTE_FILLED,      /**< link p has receive buffers */

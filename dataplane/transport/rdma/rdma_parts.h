@@ -6,6 +6,7 @@
 #ifndef CN_RDMA_PARTS_H
 #define CN_RDMA_PARTS_H
 
+#include "dataplane/detector/path_mtu/mtu_search.h"
 #include "dataplane/transport/rdma/rdma_bulk_parts.h"
 #include "dataplane/transport/rdma/rdma_seal.h"
 #include "dataplane/transport/rdma/rdma_states.h"
@@ -54,6 +55,10 @@
 #define CN_RDMA_WORD_GROUP  0x00020000u /**< how the sender hears its peer: enum cn_rdma_hears */
 #define CN_RDMA_WORD_PING   0x00050000u /**< only to a peer with CN_RDMA_HELLO_PINGS */
 #define CN_RDMA_WORD_PONG   0x00060000u /**< returns a ping's VALUE */
+#define CN_RDMA_WORD_SEARCH 0x00070000u /**< this and the next three need CN_RDMA_HELLO_PROBES */
+#define CN_RDMA_WORD_ASK    0x00080000u /**< which probes have arrived since the SEARCH? */
+#define CN_RDMA_WORD_ANSWER 0x00090000u /**< to either: the longest had VALUE bytes */
+#define CN_RDMA_WORD_GAP    0x000a0000u /**< VALUE numbered probes in a row were lost */
 #define CN_RDMA_WORD_VALUE  0x0000ffffu
 
 /** Whether a node hears another by multicast. */
@@ -139,6 +144,25 @@ struct cn_rdma_sq {
  */
 #define CN_RDMA_PIECES_MAX 128u
 
+/** Where a search of the MTU stands; see rdma_mtu.h. */
+enum cn_rdma_search_step {
+	CN_RDMA_SEARCH_IDLE,
+	CN_RDMA_SEARCH_TO_BEGIN,
+	CN_RDMA_SEARCH_BEGUN, /**< the answer will show that the peer accepts our datagrams */
+	CN_RDMA_SEARCH_TO_PROBE,
+	CN_RDMA_SEARCH_TO_ASK,
+	CN_RDMA_SEARCH_ASKED
+};
+
+/** Our search on a connection, and our part in the peer's. */
+struct cn_rdma_search {
+	enum cn_rdma_search_step step;
+	struct cn_mtu_search lengths;
+	uint32_t after;   /**< position in the datagrams' send queue behind our probe */
+	uint32_t arrived; /**< the longest probe of the peer's search [bytes] */
+	bool owes_answer;
+};
+
 /** One connection, one incarnation: made and freed by the manager, lent to the poll thread. */
 struct cn_rdma_link {
 	/* Constant from CN_RDMA_NOTE_KNOWN on; node, qpn and rq_depth from CN_RDMA_NOTE_FILL on. */
@@ -147,17 +171,20 @@ struct cn_rdma_link {
 	uint32_t rq_depth;        /**< of its own receive queue; 0: it uses the shared one */
 	uint32_t elem;            /**< longest piece that the peer takes [bytes] */
 	uint32_t mtu;             /**< longest datagram that it takes [bytes] */
+	uint32_t path_mtu;        /**< longest payload of its packets [bytes]; 0: iWARP */
 	struct ibv_ah *ah;        /**< to it; CN_RDMA_NOTE_RETIRE replaces it. NULL: none */
 	struct ibv_ah *direct_ah; /**< the same in the data's class; NULL: tx_direct() uses `sq` */
 	uint32_t ud_qpn;          /**< its queue pair for datagrams */
 	uint32_t main_serial; /**< it is the bulk connection beside that one; 0: it is a main one */
 	bool takes_bulk;      /**< CN_RDMA_HELLO_BULK */
 	bool takes_pings;     /**< CN_RDMA_HELLO_PINGS */
+	bool takes_probes;    /**< CN_RDMA_HELLO_PROBES */
 	bool candidate;       /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
 
 	/* The poll thread's. */
 	enum cn_rdma_life life;
 	struct cn_rdma_sq sq;
+	uint32_t piece; /**< longest message [bytes]: `elem`, unless the path may be narrow */
 	uint32_t rq_posted;
 	bool in_group;           /**< the peer says that it hears us by multicast */
 	enum cn_rdma_hears told; /**< what it was told of how we hear it */
@@ -171,6 +198,7 @@ struct cn_rdma_link {
 	struct cn_frame *first; /**< those that are there */
 	struct cn_frame *last;
 	struct cn_rdma_bulk bulk;
+	struct cn_rdma_search search;
 	struct cn_rdma_link *next_qpn; /**< in its chain of by_qpn */
 
 	/* The manager's. */
@@ -200,10 +228,13 @@ struct cn_rdma_peer {
 	bool known;                /**< the following are valid; they survive the connection */
 	bool in_group;
 	bool takes_bulk;
+	bool takes_probes;
 	bool standby; /**< its frames take the other link */
 	bool awaited; /**< no datagram has come from it since the last check() */
 	bool unheard; /**< nor until the one after: it is to use the connection */
+	bool heard;   /**< one has come since it last announced a probe of the group */
 	uint32_t mtu;
+	uint32_t narrow; /**< longest datagram that passes, if the path limits it [bytes]; or 0 */
 	uint32_t ud_qpn;
 	struct ibv_ah *ah;
 	struct cn_rdma_replay replay;

@@ -41,6 +41,7 @@ static void fit_path_mtu(
 		l->one_packet = true;
 		l->elem = CN_MIN(l->elem, CN_MAX(limit, CN_RDMA_HELLO_ELEM_MIN));
 	}
+	l->path_mtu = 128U << a->path_mtu;
 }
 
 /** Counts and reports a call on a queue pair that failed with errno. @return false */

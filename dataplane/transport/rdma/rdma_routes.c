@@ -8,6 +8,7 @@
 #include "dataplane/transport/rdma/rdma_dual_tx.h"
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 
 #include <string.h>
 
@@ -18,6 +19,11 @@
 #define AVOIDED_MAX CN_MS(100)
 /** A path that has failed beside a working one is held down for pong_count ping intervals. */
 #define TIMING .ping_interval_ns = CN_MS(200), .ping_timeout_ns = CN_SEC(1), .pong_count = 10
+/** On a link that has lost nothing lately, one in so many pings has a numbered probe. */
+#define PINGS_A_PROBE 8U
+/** Each rail's group is probed so often, and a peer is unheard after so many in a row are lost. */
+#define GROUP_INTERVAL CN_SEC(2)
+#define GROUP_MISSES   2U
 
 static const struct cn_links_conf settings = {.mode = CN_LINK_PASSIVE,
 	.link = {{TIMING, .precision = 2048}, {TIMING, .precision = 2048}}};
@@ -73,6 +79,83 @@ void cn_rdma_routes_rebuild(struct cn_rdma_dual *d)
 	cn_rdma_routes_review(d, cn_rdma_dual_now(d));
 }
 
+/* Probes. */
+
+static void probe_loss(struct cn_transport *t, struct cn_rdma_path *p)
+{
+	struct cn_rdma_probe probe = {.purpose = CN_RDMA_PROBE_LOSS,
+		.is_after_group = p->probing.is_after_group,
+		.number = (uint16_t)(p->probing.sent + 1)};
+
+	if (cn_rdma_probe_send(t, p->peer, probe)) {
+		p->probing.sent = probe.number;
+		p->probing.is_after_group = false;
+	}
+}
+
+static void probe_group(struct cn_rdma_dual *d, uint32_t rail)
+{
+	struct cn_transport *t = d->rail[rail];
+
+	if (t->up && t->group != NULL && t->port->multicast && t->all_probes &&
+		cn_rdma_probe_send(
+			t, NULL, (struct cn_rdma_probe){.purpose = CN_RDMA_PROBE_GROUP})) {
+		for (struct cn_rdma_route *r = d->route; r < d->route + d->n_routes; r++) {
+			r->path[rail].probing.is_after_group = true;
+		}
+		cn_rdma_tx_flush(t);
+	}
+}
+
+/** The next pong settles lost probes as it would lost pings. */
+static void count_gap(struct cn_knet_link *state, uint32_t n_lost)
+{
+	for (uint32_t i = 0; i < CN_MIN(n_lost, CN_KNET_LOSS_HISTORY); i++) {
+		cn_knet_loss_on_ping(&state->loss);
+	}
+}
+
+/** The peer has probed the group. On a link that loses unicast too, a miss proves nothing. */
+static void judge_group(struct cn_transport *t, struct cn_rdma_path *p, bool loses)
+{
+	bool missed = !p->peer->heard && !loses && t->group != NULL && t->port->multicast;
+
+	p->peer->heard = false;
+	p->probing.group_misses = missed ? p->probing.group_misses + 1 : 0;
+	if (p->probing.group_misses >= GROUP_MISSES && !p->peer->unheard) {
+		p->peer->unheard = true;
+		t->rdma.unheard++;
+		cn_rdma_tx_group(t);
+	}
+}
+
+void cn_rdma_routes_take_probe(
+	struct cn_transport *t, uint32_t node, const struct cn_rdma_probe *probe)
+{
+	struct cn_rdma_route *r = t->dual != NULL ? cn_rdma_routes_find(t->dual, node) : NULL;
+
+	if (r == NULL) {
+		return;
+	}
+	struct cn_rdma_path *p = &r->path[t->port->rail];
+	struct cn_knet_link *state = &r->links.link[t->port->rail];
+	int16_t ahead = (int16_t)(probe->number - p->probing.received);
+	uint32_t n_lost = p->probing.has_received && ahead > 1 ? (uint32_t)ahead - 1 : 0;
+
+	p->probing.received = probe->number;
+	p->probing.has_received = true;
+	if (n_lost != 0) {
+		count_gap(state, n_lost);
+		/* If the word finds no room, the peer only learns of the loss later. */
+		if (cn_rdma_tx_word(t, p->peer->link, CN_RDMA_WORD_GAP | n_lost)) {
+			cn_rdma_tx_flush(t);
+		}
+	}
+	if (probe->is_after_group) {
+		judge_group(t, p, n_lost != 0 || state->loss.penalty != 0);
+	}
+}
+
 /* Pings. */
 
 static void send_word(
@@ -106,9 +189,10 @@ static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns n
 	if (serial != p->serial) {
 		fail_path(r, rail);
 		p->serial = serial;
+		p->probing = (struct cn_rdma_probing){0};
 		state->ping_at = now;
 	}
-	if (!state->avoided || state->pongs == 0) {
+	if (!state->avoided || state->pongs == 0 || state->loss.lossy) {
 		p->avoided_at = 0;
 	} else if (p->avoided_at == 0) {
 		p->avoided_at = now;
@@ -121,6 +205,10 @@ static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns n
 	cn_knet_linkstate_on_due(&r->links, &settings, rail, now);
 	if (l->takes_pings) {
 		p->sent_at[++p->number % CN_RDMA_PINGS] = now;
+		if (l->takes_probes && state->pongs != 0 &&
+			(state->loss.penalty != 0 || p->number % PINGS_A_PROBE == 0)) {
+			probe_loss(t, p);
+		}
 		send_word(t, l, CN_RDMA_WORD_PING | p->number, &p->pings);
 	} else {
 		/* A peer with one link does not know pings, and would end the connection. The path
@@ -148,12 +236,17 @@ bool cn_rdma_routes_take_word(struct cn_transport *t, struct cn_rdma_link *l, ui
 {
 	uint16_t number = word & CN_RDMA_WORD_VALUE;
 	bool is_ping = word == (CN_RDMA_WORD_PING | number);
+	bool is_gap = word == (CN_RDMA_WORD_GAP | number);
 
-	if (t->dual == NULL || (!is_ping && word != (CN_RDMA_WORD_PONG | number))) {
+	if (t->dual == NULL || (!is_ping && !is_gap && word != (CN_RDMA_WORD_PONG | number))) {
 		return false;
 	}
 	struct cn_rdma_route *r = cn_rdma_routes_find(t->dual, l->node);
 	if (r == NULL || l->life != CN_RDMA_USED) {
+		return true;
+	}
+	if (is_gap) {
+		count_gap(&r->links.link[t->port->rail], number);
 		return true;
 	}
 	struct cn_rdma_path *p = &r->path[t->port->rail];
@@ -223,6 +316,12 @@ void cn_rdma_routes_review(struct cn_rdma_dual *d, cn_ns now)
 	d->review_at = CN_NEVER;
 	d->all_rails = 0;
 	d->ordered_rails = 0;
+	if (now >= d->probe_group_at) {
+		d->probe_group_at = now + GROUP_INTERVAL;
+		for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+			probe_group(d, i);
+		}
+	}
 	for (struct cn_rdma_route *r = d->route; r < d->route + d->n_routes; r++) {
 		for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
 			if (r->path[i].peer != NULL) {
@@ -244,8 +343,9 @@ static void add_row(
 
 	cn_knet_linkstate_report(&r->links, t->port->rail, row);
 	row->node = r->node;
-	row->mtu = CN_MIN(p->peer->mtu, t->face.mtu);
-	row->ip_mtu = row->mtu;
+	row->mtu = cn_rdma_mtu_of(t, p->peer);
+	row->narrow = p->peer->narrow != 0;
+	row->ip_mtu = row->mtu + (row->narrow ? cn_rdma_mtu_headers(t) : 0);
 	row->traffic[CN_LINK_PING] = p->pings;
 	row->traffic[CN_LINK_PONG] = p->pongs;
 }

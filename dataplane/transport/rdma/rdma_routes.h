@@ -2,11 +2,16 @@
 /*
  * Chooses the rail to each peer. Pings and pongs are words on each rail's connection, and knet's
  * rules (linkstate.h) judge them: data leaves a silent rail long before the card gives up.
+ *
+ * The card repeats a lost ping, so numbered link probes (rdma_probe.h) accompany the pings, and
+ * each gap in their numbers counts as lost pings on both sides. They also announce the probes of
+ * the group, so that a standby without multicast falls back to connections before it is needed.
  */
 #ifndef CN_RDMA_ROUTES_H
 #define CN_RDMA_ROUTES_H
 
 #include "dataplane/transport/rdma/rdma_dual.h"
+#include "dataplane/transport/rdma/rdma_probe.h"
 
 /** Follows the rails' node lists. A peer that stays keeps its state. @role data */
 void cn_rdma_routes_rebuild(struct cn_rdma_dual *d);
@@ -28,9 +33,13 @@ static inline void cn_rdma_routes_on_change(struct cn_transport *t)
 	}
 }
 
-/** Takes a word of a main connection. @return false: it is no ping or pong. @role data */
+/** Takes a word of a main connection. @return false: it is no ping, pong or gap. @role data */
 CN_MUST_CHECK bool cn_rdma_routes_take_word(
 	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
+
+/** Takes a numbered probe of a connected peer. @role data */
+void cn_rdma_routes_take_probe(
+	struct cn_transport *t, uint32_t node, const struct cn_rdma_probe *probe);
 
 /** Shows the control thread the state of each path, and each peer's cipher. @role data */
 void cn_rdma_routes_publish(struct cn_rdma_dual *d);

@@ -13,7 +13,9 @@
 #include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "dataplane/transport/rdma/rdma_probe.h"
 #include "dataplane/transport/rdma/rdma_routes.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
@@ -170,6 +172,7 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t
 	t->untold = t->untold || p->unheard;
 	p->unheard = false;
 	p->awaited = false;
+	p->heard = true;
 	p->heard_at = t->sealer.sessions.now;
 	if (p->link != NULL || p->asked || (p->known && p->ud_qpn == wc->src_qp) ||
 		!t->port->groups || !named || cn_rdma_auth_required(t)) {
@@ -204,6 +207,19 @@ static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct
 	return cn_rdma_auth_is_fresh(t, p, &h);
 }
 
+/** @return true: it came by multicast */
+static CN_NOINLINE bool take_probe(
+	struct cn_transport *t, const struct cn_rdma_peer *p, const struct cn_rdma_probe *probe)
+{
+	t->rdma.rx_probes++;
+	if (p->link != NULL && probe->purpose == CN_RDMA_PROBE_MTU) {
+		p->link->search.arrived = CN_MAX(p->link->search.arrived, probe->len);
+	} else if (p->link != NULL && probe->purpose == CN_RDMA_PROBE_LOSS) {
+		cn_rdma_routes_take_probe(t, p->node, probe);
+	}
+	return probe->purpose == CN_RDMA_PROBE_GROUP;
+}
+
 /** A datagram: the device's header first. @return frame, or NULL: dropped, counted */
 static struct cn_frame *take_datagram(
 	struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_buf *b)
@@ -221,11 +237,18 @@ static struct cn_frame *take_datagram(
 	} else if (p == NULL || !comes_from(t, wc, head, p)) {
 		t->rdma.rx_drop_source++;
 	} else if (!cn_rdma_auth_has_keys(t) || open_datagram(t, p, &buf)) {
-		/* A direct datagram is unicast, and must not hide that multicast has failed. */
-		if (p->link == NULL || cn_packet_classify(buf.data, buf.len) != CN_CLASS_DIRECT) {
+		enum cn_packet_class c = cn_packet_classify(buf.data, buf.len);
+		struct cn_rdma_probe probe;
+		bool is_probe = c == CN_CLASS_PATH && cn_rdma_probe_read(buf, &probe);
+
+		/* What may be unicast must not hide that multicast has failed. */
+		if (is_probe ? take_probe(t, p, &probe)
+			     : p->link == NULL || (c != CN_CLASS_DIRECT && c != CN_CLASS_PATH)) {
 			heard(t, wc, head, p);
 		}
-		return cn_rdma_rx_frame(t, b, buf);
+		if (!is_probe) {
+			return cn_rdma_rx_frame(t, b, buf);
+		}
 	}
 	cn_rdma_mem_give(t->mem, b);
 	return NULL;
@@ -275,7 +298,8 @@ static struct cn_frame *take_word(
 			p->unheard = true;
 			t->untold = true;
 		}
-	} else if (!cn_rdma_bulk_take_word(t, l, word) && !cn_rdma_routes_take_word(t, l, word)) {
+	} else if (!cn_rdma_bulk_take_word(t, l, word) && !cn_rdma_routes_take_word(t, l, word) &&
+		   !cn_rdma_mtu_take_word(t, l, word)) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
 	cn_rdma_mem_give(t->mem, b);

@@ -15,6 +15,7 @@
 	X(tx_gcm, "messages encrypted with AES-GCM")                                          \
 	X(tx_rc, "frames sent over a connection")                                             \
 	X(tx_ud, "frames sent as a datagram to one node")                                     \
+	X(tx_probes, "link probes sent")                                                      \
 	X(tx_bundles, "bundles of direct datagrams sent over a bulk connection")              \
 	X(tx_unbundled, "direct datagrams sent without a bulk connection")                    \
 	X(tx_inline, "pieces sent inside the work request")                                   \
@@ -27,6 +28,7 @@
 	X(post_errors, "posts that the device refused")                                       \
 	X(rx_rc, "messages received over connections")                                        \
 	X(rx_ud, "datagrams received")                                                        \
+	X(rx_probes, "link probes received")                                                  \
 	X(rx_bundles, "bundles of direct datagrams received")                                 \
 	X(rx_gcm, "messages decrypted with AES-GCM")                                          \
 	X(rx_joined, "frames put together from pieces")                                       \

@@ -4,7 +4,8 @@
  * hear the group; without a group, or if the configuration wants none for data, over every
  * connection. Then membership packets go to the group as well while a node is not connected: it may
  * never have been. To one: over its connection, and as a datagram while there is none. What does
- * not fit a datagram goes over connections only, in as many pieces as the peer's buffers need.
+ * not fit a datagram goes over connections only, in as many pieces as the peer's buffers and the
+ * path need (rdma_mtu.h).
  *
  * Direct datagrams go over a bulk connection (rdma_bulk.h). Without one they go as datagrams, in
  * the data's class, to each node that hears the group, since the connection is the token's. But
@@ -24,6 +25,7 @@
 #include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_bundle.h"
 #include "dataplane/transport/rdma/rdma_link.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
@@ -34,8 +36,9 @@
 struct outgoing {
 	struct cn_frame *frame;
 	uint32_t to;
-	bool has_data_class;    /**< a direct datagram that is sent like the ordered ones */
-	enum cn_rdma_form form; /**< for the receivers whose turn it is */
+	bool has_data_class; /**< a direct datagram that is sent like the ordered ones */
+	bool is_link_probe;
+	enum cn_rdma_form form;                  /**< for the receivers whose turn it is */
 	struct cn_frame *sealed[CN_RDMA_FORM_N]; /**< for connections; NULL: not sealed yet */
 	struct cn_frame *sealed_direct[CN_RDMA_FORM_N]; /**< the same with has_data_class */
 };
@@ -117,12 +120,16 @@ static bool send_datagram(
 		wr->wr.ud.ah = ah;
 		wr->wr.ud.remote_qpn = qpn;
 		wr->wr.ud.remote_qkey = qkey;
-		if (qpn == t->group_qpn) {
+		if (qpn != t->group_qpn) {
+			t->ud.silent =
+				CN_RDMA_SIGNAL; /* its handle is closed after the completion */
+		}
+		if (o->is_link_probe) {
+			t->rdma.tx_probes++;
+		} else if (qpn == t->group_qpn) {
 			t->token.has_new_data = true;
 			count_sent(t, f, &t->rdma.tx_group);
 		} else {
-			t->ud.silent =
-				CN_RDMA_SIGNAL; /* its handle is closed after the completion */
 			count_sent(t, f, &t->rdma.tx_ud);
 		}
 	}
@@ -133,6 +140,27 @@ static bool send_datagram(
 		cn_pool_put(t->conf.pool, piece);
 	}
 	return true;
+}
+
+/** @return the handle by which membership packets and probes reach the group */
+static struct ibv_ah *control_group(const struct cn_transport *t)
+{
+	return t->group_control != NULL ? t->group_control : t->group;
+}
+
+bool cn_rdma_tx_probe(struct cn_transport *t, const struct cn_rdma_peer *p, struct cn_frame *f)
+{
+	struct outgoing o = {
+		.frame = f, .to = p != NULL ? p->node : CN_TO_ALL, .is_link_probe = true};
+	bool sent = true;
+
+	if (p == NULL) {
+		sent = send_datagram(t, &o, control_group(t), t->group_qpn, t->group_qkey);
+	} else if (p->ah != NULL && datagram_len(t, f) <= t->face.mtu) {
+		sent = send_datagram(t, &o, p->ah, p->ud_qpn, RDMA_UDP_QKEY);
+	}
+	cn_rdma_sq_flush(t); /* the next probe overwrites its bytes */
+	return sent;
 }
 
 /* Connections. */
@@ -154,10 +182,10 @@ static bool send_piece(struct cn_transport *t, struct cn_rdma_link *l, struct cn
 	uint32_t len = piece->len;
 	bool sent = true;
 
-	while (sent && piece->len > l->elem) {
-		piece->len = l->elem;
+	while (sent && piece->len > l->piece) {
+		piece->len = l->piece;
 		sent = cn_rdma_sq_add(t, &l->sq, piece, 0) != NULL;
-		piece->data += l->elem;
+		piece->data += l->piece;
 		piece->len = len - (uint32_t)(piece->data - data);
 	}
 	sent = sent && cn_rdma_sq_add(t, &l->sq, piece, 0) != NULL;
@@ -172,14 +200,14 @@ static struct cn_frame *seal_connected(
 {
 	struct cn_rdma_header h = {
 		.content = CN_RDMA_FRAME, .stream = CN_RDMA_STREAM_CONNECTED, .to = o->to};
-	uint32_t max = l->elem;
+	uint32_t max = l->piece;
 
 	if (o->sealed[o->form] != NULL) {
 		return o->sealed[o->form];
 	}
 	for (uint32_t i = 0; o->to == CN_TO_ALL && i < t->n_peers; i++) {
 		if (t->peer[i].link != NULL) {
-			max = CN_MIN(max, t->peer[i].link->elem);
+			max = CN_MIN(max, t->peer[i].link->piece);
 		}
 	}
 	o->sealed[o->form] = cn_rdma_seal_frame(t, o->frame, h, o->form, max);
@@ -195,7 +223,7 @@ static void send_connected(struct cn_transport *t, struct outgoing *o, struct cn
 	if (p == NULL) {
 		return;
 	}
-	uint32_t n = p->next == NULL && p->len <= l->elem ? 1 : pieces_of(p, l->elem);
+	uint32_t n = p->next == NULL && p->len <= l->piece ? 1 : pieces_of(p, l->piece);
 	bool announced = n > 1 && !seals; /* a sealed piece has the count in its header */
 	uint32_t need = n + announced;
 
@@ -286,6 +314,9 @@ void cn_rdma_tx_group(struct cn_transport *t)
 		if (l != NULL && l->bulk.owed != 0) {
 			cn_rdma_bulk_send_words(t, l);
 		}
+		if (l != NULL) {
+			cn_rdma_mtu_send(t, &t->peer[i]);
+		}
 		if (l == NULL || l->told == hear) {
 			continue;
 		}
@@ -300,15 +331,46 @@ void cn_rdma_tx_group(struct cn_transport *t)
 
 /* Frames. */
 
+/** @return true for the failure detector's probe of a path, and for the question behind it */
+static bool is_path_probe(const struct cn_frame *f)
+{
+	return cn_packet_classify(f->data, f->len) == CN_CLASS_PATH &&
+	       f->data[CN_PACKET_KIND_AT] <= CN_PACKET_PROBE_ASK;
+}
+
+/**
+ * The failure detector's probes must fail on a narrow path, or frames would stay too long for the
+ * group, and they must not end the connection. So they go as datagrams, unless totem.netmtu asks
+ * for longer frames than a datagram holds. Then only those that are known to fail are dropped.
+ */
+static CN_NOINLINE void send_path_probe(
+	struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
+{
+	uint32_t len = datagram_len(t, o->frame);
+
+	if (p->narrow != 0 && len > p->narrow) {
+		return;
+	}
+	if (p->ah != NULL && CN_MAX(len, t->conf.netmtu + t->overhead) <= t->datagram) {
+		(void)send_datagram(t, o, p->ah, p->ud_qpn, RDMA_UDP_QKEY); /* or it is repeated */
+	} else {
+		send_connected(t, o, p->link);
+	}
+}
+
 /** @return false: not enough room for it now */
 static bool send_to(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
 	o->form = cn_rdma_auth_form(t, p);
 	if (p->link != NULL) {
-		send_connected(t, o, p->link);
+		if (is_path_probe(o->frame) && p->takes_probes) {
+			send_path_probe(t, o, p);
+		} else {
+			send_connected(t, o, p->link);
+		}
 		return true;
 	}
-	if (!p->known || p->ah == NULL || datagram_len(t, o->frame) > CN_MIN(p->mtu, t->face.mtu)) {
+	if (!p->known || p->ah == NULL || datagram_len(t, o->frame) > cn_rdma_mtu_of(t, p)) {
 		t->rdma.tx_drop_unreachable++;
 		return true;
 	}
@@ -334,7 +396,7 @@ static bool needs_connections(const struct cn_transport *t, const struct cn_fram
 
 static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 {
-	return t->group != NULL && datagram_len(t, f) <= t->datagram &&
+	return t->group != NULL && datagram_len(t, f) <= t->narrowest &&
 	       (t->port->multicast ||
 		       (cn_vital_class(f->data, f->len) == CN_POOL_RESERVE && !all_connected(t)));
 }
@@ -486,7 +548,7 @@ static bool leaves_connection(
 	const struct cn_transport *t, const struct cn_frame *f, const struct cn_rdma_peer *p)
 {
 	return p->link != NULL && p->link->direct_ah != NULL && p->in_group && !t->all_bulk &&
-	       datagram_len(t, f) <= CN_MIN(p->mtu, t->face.mtu) && cn_vital_is_direct(f);
+	       datagram_len(t, f) <= cn_rdma_mtu_of(t, p) && cn_vital_is_direct(f);
 }
 
 /** Completions of the last few short sends are not asked for. */
@@ -539,7 +601,7 @@ static struct cn_room room_now(
 			datagrams = true;
 		} else {
 			uint32_t n =
-				(b->frame[i]->total + t->overhead) / (p->link->elem - t->overhead);
+				(b->frame[i]->total + t->overhead) / (p->link->piece - t->overhead);
 
 			need += n == 0 ? 1 : n + 3; /* a word, and what the two roundings drop */
 		}

@@ -58,7 +58,12 @@ struct fabric {
 	uint32_t unconfirmed;         /**< so many of the next connections get no confirmation */
 	uint32_t refuse_after;        /**< the next post is taken so far, then it fails; once */
 	bool deaf[FABRIC_HOSTS];      /**< groups are joined, but not forwarded to it */
-	bool hold;                    /**< what is sent is delivered by fabric_pump() only */
+	/** Its switch port drops packets with a longer payload [bytes]; 0: none. */
+	uint32_t narrow[FABRIC_HOSTS];
+	/** Its cable loses so many packets [%]. A connection repeats them at the next tick. */
+	uint32_t loss[FABRIC_HOSTS];
+	uint64_t loss_state; /**< of the generator that chooses them */
+	bool hold;           /**< what is sent is delivered by fabric_pump() only */
 	/** The reset of a failed queue pair succeeds and does nothing: irdma_modify_qp_roce(). */
 	bool stays_in_error;
 	bool pump_at_arm;    /**< what is held arrives as a queue is being armed */
@@ -72,6 +77,7 @@ struct fabric {
 	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
 	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */
 	bool no_bulk_flag;   /**< or as 0.5.0 does */
+	bool no_probes_flag; /**< or as 0.8.0 does */
 	bool no_relaxed_ordering; /**< memory with that flag is refused */
 	bool must_loop_back;  /**< so is IBV_QP_CREATE_BLOCK_SELF_MCAST_LB, as without hardware */
 	unsigned last_access; /**< flags of the last memory that was registered */

@@ -63,6 +63,9 @@ static void event(struct fake_id *id, enum rdma_cm_event_type type, const void *
 		if (fabric.no_bulk_flag) {
 			e->data[27] &= (uint8_t)~CN_RDMA_HELLO_BULK;
 		}
+		if (fabric.no_probes_flag) {
+			e->data[27] &= (uint8_t)~CN_RDMA_HELLO_PROBES;
+		}
 		e->ev.param.conn.private_data = e->data;
 		e->ev.param.conn.private_data_len = len;
 	}

@@ -174,13 +174,31 @@ static bool is_addressed(const struct fake_qp *to, const struct packet *p)
 	       fabric.mac[to->host] == p->ah->mac;
 }
 
+static bool passes_switch(uint32_t host, uint32_t len)
+{
+	return fabric.narrow[host] == 0 || len <= fabric.narrow[host];
+}
+
+static bool is_lost(uint32_t from, uint32_t to)
+{
+	fabric.loss_state = fabric.loss_state * 6364136223846793005U + 1442695040888963407U;
+	return (fabric.loss_state >> 33) % 100 < CN_MAX(fabric.loss[from], fabric.loss[to]);
+}
+
 /** Both ports must carry each packet, and both ends must cut a message at the same places. */
 static bool path_carries(const struct fake_qp *q, const struct fake_qp *to, uint32_t len)
 {
 	uint32_t packet = CN_MIN(len, q->path_mtu);
 
 	return packet <= 128U << CN_MIN(fabric_mtu(q->host), fabric_mtu(to->host)) &&
-	       packet == CN_MIN(len, to->path_mtu);
+	       packet == CN_MIN(len, to->path_mtu) && passes_switch(q->host, packet) &&
+	       passes_switch(to->host, packet);
+}
+
+static bool datagram_passes(uint32_t from, uint32_t to, uint32_t len)
+{
+	return fabric_carries(from, to) && passes_switch(from, len) && passes_switch(to, len) &&
+	       !is_lost(from, to);
 }
 
 static void send_datagram(struct fake_qp *q, const struct packet *p)
@@ -189,7 +207,7 @@ static void send_datagram(struct fake_qp *q, const struct packet *p)
 		struct fake_qp *to = fabric_qps[i];
 		bool meant = to != NULL && to->qp.qp_type == IBV_QPT_UD && receives(to) &&
 			     is_addressed(to, p) && !(to == q && q->blocks_own);
-		if (meant && (to == q || fabric_carries(q->host, to->host))) {
+		if (meant && (to == q || datagram_passes(q->host, to->host, p->len))) {
 			(void)fabric_receive(to, p, q->host); /* without a buffer it is lost */
 		}
 	}
@@ -206,7 +224,8 @@ static bool send_connected(struct fake_qp *q, const struct packet *p)
 		fabric_fail_qp(q, IBV_WC_RETRY_EXC_ERR);
 		return false;
 	}
-	if (!fabric_carries(q->host, to->host)) {
+	q->repeats = q->repeats || is_lost(q->host, to->host);
+	if (q->repeats || !fabric_carries(q->host, to->host)) {
 		return false;
 	}
 	if (fabric_receive(to, p, q->host)) {
@@ -263,6 +282,10 @@ void fabric_tick(void)
 
 		if (q != NULL && q->stops_in != 0 && --q->stops_in == 0) {
 			finish_receives(q);
+		}
+		if (q != NULL && q->repeats) {
+			q->repeats = false;
+			pump(q, UINT32_MAX);
 		}
 		if (q != NULL && is_paced(q)) {
 			pump(q, fabric.datagrams_a_tick);

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Searches the MTU of the path to a peer, which a switch may make smaller than both ports'.
+ *
+ * A round is a long probe (rdma_probe.h) and a question on the connection, whose answer names the
+ * longest probe that has arrived. The connection loses no word, so a search needs no timer. It
+ * runs on each new connection, every CN_RDMA_MTU_INTERVAL, and while the ring misses frames.
+ *
+ * A connection's path MTU cannot change, and a packet that is too long would end it. So until the
+ * first search has ended, and on a narrow path, each of its messages is one packet that fits.
+ */
+#ifndef CN_RDMA_MTU_H
+#define CN_RDMA_MTU_H
+
+#include "dataplane/transport/rdma/rdma.h"
+
+#define CN_RDMA_MTU_INTERVAL CN_SEC(30)
+
+/** @return the longest datagram that reaches a known peer [bytes]. @role data */
+static inline uint32_t cn_rdma_mtu_of(const struct cn_transport *t, const struct cn_rdma_peer *p)
+{
+	return CN_MIN(p->narrow != 0 ? p->narrow : p->mtu, t->face.mtu);
+}
+
+/** @return the IP and RoCE headers and the checksum of a datagram [bytes]. @role any */
+static inline uint32_t cn_rdma_mtu_headers(const struct cn_transport *t)
+{
+	return t->conf.local.family == CN_FAMILY_IPV4 ? 56 : 76;
+}
+
+/** A connection has become its peer's: sets `piece`, and begins a search. @role data */
+void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l);
+
+/** Searches each path again, unless its search runs. @role data */
+void cn_rdma_mtu_check(struct cn_transport *t);
+
+/** Sends what the searches in both directions owe a connected peer, if it can. @role data */
+void cn_rdma_mtu_send(struct cn_transport *t, struct cn_rdma_peer *p);
+
+/** Takes a word of a main connection. @return false: it is none of a search. @role data */
+CN_MUST_CHECK bool cn_rdma_mtu_take_word(
+	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
+
+/** Has the poll thread check the paths. @return when that is due next. @role helper */
+cn_ns cn_rdma_mtu_keep(struct cn_rdma_cm *m, cn_ns now);
+
+/** Logs CN_RDMA_NOTE_NARROW. @role helper */
+void cn_rdma_mtu_report(struct cn_rdma_cm *m, const struct cn_rdma_note *n);
+
+#endif

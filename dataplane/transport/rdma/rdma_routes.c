@@ -199,6 +199,9 @@ static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns n
 	} else if (now >= p->avoided_at + AVOIDED_MAX) {
 		fail_path(r, rail);
 	}
+	if (state->pongs == 0) {
+		p->probing.has_received = false; /* an outage is no sign of a lossy link */
+	}
 	if (l == NULL || now < state->ping_at) {
 		return;
 	}

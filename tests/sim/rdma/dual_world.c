@@ -183,6 +183,26 @@ void cn_dual_world_run(cn_ns time)
 	}
 }
 
+void cn_dual_world_idle(cn_ns time)
+{
+	for (cn_ns end = bed_now + time; bed_now < end;) {
+		ring_turn(CN_MS(1));
+	}
+	load.batch_at += time;
+	for (uint32_t i = 0; i < RING_NODES * RING_NODES; i++) {
+		load.heard_at[i / RING_NODES][i % RING_NODES] += time;
+	}
+}
+
+void cn_dual_world_send_long(void)
+{
+	load.batch_at = bed_now;
+	for (uint32_t i = 0; i < RING_NODES; i++) {
+		ring[i].n_waiting += 20;
+		load.n_messages += 20;
+	}
+}
+
 /* Nodes. */
 
 void cn_dual_world_init(uint64_t seed, bool verbose)
@@ -192,6 +212,7 @@ void cn_dual_world_init(uint64_t seed, bool verbose)
 	bed_reset();
 	fabric.iwarp = !fabric_family->shared_queues && one_in(2);
 	fabric.infiniband = !fabric.iwarp && one_in(4);
+	fabric.loss_state = seed;
 	fabric.tap = tap;
 	n_seals = 0;
 	single_ops = *bed_ops;
@@ -202,10 +223,15 @@ void cn_dual_world_init(uint64_t seed, bool verbose)
 	bed_conf.watched = one_in(2);
 	ring_features = one_in(2) ? CN_FEATURE_SAFE : CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER;
 
-	uint32_t wide_link = cn_dual_world_below(4); /* in half of the runs neither */
+	uint32_t wide_link = cn_dual_world_below(4); /* or both, or neither */
 	bool keyed = one_in(2);
+	w->jumbo = wide_link == 2;
+	bed_elem = w->jumbo ? 4096 : bed_elem;
 	for (uint32_t i = 0; i < RING_NODES; i++) {
-		if (wide_link < 2) {
+		if (w->jumbo) {
+			fabric.mtu[i] = IBV_MTU_4096;
+			fabric.mtu[FABRIC_SECOND + i] = IBV_MTU_4096;
+		} else if (wide_link < 2) {
 			fabric.mtu[wide_link * FABRIC_SECOND + i] = IBV_MTU_2048;
 		}
 		if (keyed) {

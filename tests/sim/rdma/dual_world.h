@@ -17,6 +17,7 @@ struct cn_dual_world {
 	struct cn_rng rng;
 	struct cn_check check;
 	bool verbose;
+	bool jumbo;        /**< all ports have an MTU of 4096 */
 	cn_ns longest;     /**< that a message has taken */
 	uint32_t n_gcm[2]; /**< messages with AES-GCM, by link */
 };
@@ -35,6 +36,10 @@ void cn_dual_world_init(uint64_t seed, bool verbose);
 void cn_dual_world_start(void);
 /** Lets time pass under load, or until a violation. */
 void cn_dual_world_run(cn_ns time);
+/** Lets time pass without new load. It counts towards no message's delay. */
+void cn_dual_world_idle(cn_ns time);
+/** Has each node send enough at once to fill its frames. */
+void cn_dual_world_send_long(void);
 /** Ends the pause between two batches of messages. */
 void cn_dual_world_send_now(void);
 /** Closes the nodes, and checks that nothing is left of them. */

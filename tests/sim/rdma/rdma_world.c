@@ -118,7 +118,7 @@ static void send_direct(uint32_t host, uint32_t to)
 {
 	struct cn_burst b = {.n = 1, .n_to = 1, .to = {to + 1}};
 
-	b.frame[0] = bed_direct(host + 1, 600, (uint8_t)(DIRECT_VALUE + host));
+	b.frame[0] = bed_direct(host + 1, w->jumbo ? 3900 : 600, (uint8_t)(DIRECT_VALUE + host));
 	(void)bed_ops->tx_direct(bed[host].t, &b); /* only arrivals count */
 	cn_pool_put(bed[host].pool, b.frame[0]);
 }
@@ -161,8 +161,11 @@ void cn_rdma_world_poll(uint32_t host, enum cn_rdma_world_deed deed, uint32_t to
 		receive(host);
 		break;
 	case CN_RDMA_WORLD_SEND:
-		(void)bed_send(
-			host + 1, to + 1, one_in(4) ? 5000 : 70, (uint8_t)(FRAME_VALUE + host));
+		(void)bed_send(host + 1, to + 1, one_in(4) || w->jumbo ? 5000 : 70,
+			(uint8_t)(FRAME_VALUE + host));
+		break;
+	case CN_RDMA_WORLD_SEND_LONG:
+		(void)bed_send(host + 1, CN_TO_ALL, 3900, (uint8_t)(FRAME_VALUE + host));
 		break;
 	case CN_RDMA_WORLD_SEND_DIRECT:
 		send_direct(host, to);
@@ -396,6 +399,18 @@ static void choose_devices(void)
 	fabric_verbs.poll = poll_cq;
 }
 
+void cn_rdma_world_choose_width(void)
+{
+	uint32_t host = (uint32_t)cn_rng_below(&w->width_rng, w->n_hosts + 1);
+
+	memset(fabric.narrow, 0, sizeof fabric.narrow);
+	if (w->jumbo && host < w->n_hosts) {
+		fabric.narrow[host] = 1024 + (uint32_t)cn_rng_below(&w->width_rng, 3000);
+		cn_rdma_world_say(
+			"node %u's switch port takes %u bytes", host + 1, fabric.narrow[host]);
+	}
+}
+
 void cn_rdma_world_init(uint64_t seed, bool verbose)
 {
 	*w = (struct cn_rdma_world){.rng = cn_rng_init(seed, 0), .verbose = verbose};
@@ -410,8 +425,13 @@ void cn_rdma_world_init(uint64_t seed, bool verbose)
 	bed_conf.watched = !one_in(4);
 	bed_conf.block = one_in(4);
 	bed_conf.data = one_in(2) ? CN_RDMA_DATA_AUTO : CN_RDMA_DATA_RC;
+	w->width_rng = cn_rng_init(seed, 1);
+	w->jumbo = !fabric.iwarp && !fabric.no_hello_flags && cn_rng_below(&w->width_rng, 3) == 0;
+	bed_elem = w->jumbo ? 4096 : bed_elem;
+	cn_rdma_world_choose_width();
 	for (uint32_t i = 0; i < w->n_hosts; i++) {
 		w->host[i].listed = (1U << w->n_hosts) - 1;
+		fabric.mtu[i] = w->jumbo ? IBV_MTU_4096 : 0;
 		if (w->keyed) {
 			bed_keys[i].send =
 				bed_key(CN_CIPHER_AES256, CN_HASH_SHA256, 1 + (i == w->stranger));

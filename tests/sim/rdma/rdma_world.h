@@ -19,6 +19,7 @@ enum cn_rdma_world_thread { CN_RDMA_WORLD_MANAGER, CN_RDMA_WORLD_POLL, CN_RDMA_W
 enum cn_rdma_world_deed {
 	CN_RDMA_WORLD_RECEIVE,
 	CN_RDMA_WORLD_SEND,
+	CN_RDMA_WORLD_SEND_LONG, /**< a frame to all that fills most of a jumbo datagram */
 	CN_RDMA_WORLD_SEND_DIRECT,
 	CN_RDMA_WORLD_SEND_WORD, /**< any word of the bulk handshake, out of turn */
 	CN_RDMA_WORLD_RELOAD     /**< takes the host's `listed` */
@@ -35,12 +36,14 @@ struct cn_rdma_world_host {
 
 struct cn_rdma_world {
 	struct cn_rng rng;
+	struct cn_rng width_rng;
 	struct cn_check check;
 	bool verbose;
 	uint32_t n_hosts;
 	bool keyed;
 	uint32_t stranger; /**< the host with another key; n_hosts: none */
 	bool direct;       /**< the nodes send direct datagrams */
+	bool jumbo;        /**< the ports have an MTU of 4096, and one switch port may have less */
 	bool settled;      /**< all connections are as they should be */
 	uint32_t preempt_ppm;
 	uint32_t send_ppm; /**< a poll thread sends a direct datagram and a word after a poll */
@@ -59,6 +62,8 @@ uint32_t cn_rdma_world_below(uint32_t n);
 
 /** Chooses the devices and the settings. No node runs yet. */
 void cn_rdma_world_init(uint64_t seed, bool verbose);
+/** With `jumbo`, makes one switch port narrow, or none. */
+void cn_rdma_world_choose_width(void);
 /** Closes all nodes, and checks that nothing is left of them. */
 void cn_rdma_world_fini(void);
 /** Starts a host's node, unless it runs. That fails if one of its calls does. */

@@ -7,15 +7,19 @@
  * U1  Within CONNECT_MAX all ports are up. Two nodes that list each other and share their key have
  *     a connection that carries frames both ways. No other node has one.
  * U2  Within BULK_MAX, their direct datagrams pass both ways over a bulk connection, if they send
- *     any and the devices offer one.
+ *     any and the devices offer one. On a narrow path they pass without it.
  * U3  Nothing leaks. Within RELEASE_MAX each link that is not in use is freed, and each buffer is
  *     free or with the device. Closed nodes leave no object of a device and no descriptor.
  * U4  With a failure detector, no node suspects a peer that has a watcher. With a key, a node
  *     suspects none unless its own port has failed. Nobody suspects once U1 and U2 hold.
  * U5  The threads come to rest, and the connections of U1 and U2 stay.
+ * U6  After a switch port's MTU has changed, an idle node soon knows each path's MTU, without
+ *     losing a connection. A sound path is not taken for narrow. Long frames reach every node.
+ * U7  A new connection on a narrow path does not die of a long frame.
  */
 #include "dataplane/transport/rdma/rdma_bulk.h"
 #include "dataplane/transport/rdma/rdma_link.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "tests/sim/rdma/rdma_cover.h"
 #include "tests/sim/rdma/rdma_faults.h"
 #include "tests/sim/rdma/rdma_world.h"
@@ -51,6 +55,12 @@ static struct cn_rdma_link *bulk_of(uint32_t host, uint32_t to)
 	return link_of(host, to) != NULL ? cn_rdma_bulk_of(link_of(host, to)) : NULL;
 }
 
+/** @return what the switch lets through between two hosts [bytes]; 0: everything */
+static uint32_t width_of(uint32_t a, uint32_t b)
+{
+	return fabric.narrow[a] | fabric.narrow[b]; /* one port is narrow at most */
+}
+
 static bool belong_together(uint32_t a, uint32_t b)
 {
 	return bed[a].t != NULL && bed[b].t != NULL && (w->host[a].listed >> b & 1) != 0 &&
@@ -61,7 +71,7 @@ static bool belong_together(uint32_t a, uint32_t b)
 static const char *probe(uint32_t from, uint32_t to)
 {
 	bool had_link = link_of(from, to) != NULL;
-	bool had_bulk = bulk_of(from, to) != NULL;
+	bool had_bulk = bulk_of(from, to) != NULL || width_of(from, to) != 0;
 	uint32_t *got = w->host[to].got;
 
 	got[0] = 0;
@@ -151,7 +161,8 @@ static const struct cn_rdma_link *leftover(uint32_t host, uint32_t serial)
 		const struct cn_rdma_link *l = bed[host].t->cm.link[i];
 
 		if (l != NULL && l->sq.serial < serial && l != link_of(host, l->node - 1) &&
-			l != bulk_of(host, l->node - 1)) {
+			(link_of(host, l->node - 1) == NULL ||
+				l != link_of(host, l->node - 1)->bulk.link)) {
 			return l;
 		}
 	}
@@ -211,12 +222,78 @@ static void check_buffers(uint32_t host)
 	}
 }
 
+static void check_width(uint32_t from, uint32_t to, uint32_t serial)
+{
+	const struct cn_rdma_peer *p = cn_rdma_link_peer(bed[from].t, to + 1);
+	uint32_t width = width_of(from, to);
+	uint32_t slack = w->keyed && width != 0 ? 15 : 0; /* the cipher pads */
+
+	w->host[to].got[0] = 0;
+	cn_rdma_world_poll(from, CN_RDMA_WORLD_SEND_LONG, 0);
+	cn_rdma_world_quiesce();
+	if (p->narrow > width || p->narrow + slack < width) {
+		cn_check_fail(&w->check, "U6", CN_TRACE_NONE,
+			"node %u finds %u bytes to node %u, not %u", from + 1, p->narrow, to + 1,
+			width);
+	} else if (p->link == NULL || p->link->sq.serial != serial ||
+		   (w->host[to].got[0] >> from & 1) == 0) {
+		cn_check_fail(&w->check, "U6", CN_TRACE_NONE,
+			"node %u loses a long frame or its connection to node %u", from + 1,
+			to + 1);
+	}
+}
+
+static void change_width(void)
+{
+	uint32_t serial[CN_RDMA_WORLD_HOSTS * CN_RDMA_WORLD_HOSTS] = {0};
+
+	for (uint32_t i = 0; i < w->n_hosts * w->n_hosts; i++) {
+		const struct cn_rdma_link *l = link_of(i / w->n_hosts, i % w->n_hosts);
+
+		serial[i] = l != NULL ? l->sq.serial : 0;
+	}
+	cn_rdma_world_choose_width();
+	for (cn_ns end = bed_now + CN_RDMA_MTU_INTERVAL; bed_now <= end;) {
+		sleep_on(CN_SEC(5));
+	}
+	for (uint32_t i = 0; i < w->n_hosts * w->n_hosts && w->check.n == 0; i++) {
+		if (serial[i] != 0) {
+			check_width(i / w->n_hosts, i % w->n_hosts, serial[i]);
+		}
+	}
+}
+
+/** Long frames are sent at every step of the new connection's search. */
+static void reconnect(void)
+{
+	uint32_t before = fabric.n_too_long;
+
+	if (link_of(0, 1) == NULL) {
+		return;
+	}
+	w->settled = false;
+	fabric_fail_qp(fabric_find_qp(link_of(0, 1)->qpn), IBV_WC_RETRY_EXC_ERR);
+	for (uint32_t i = 0; i < 400; i++) {
+		cn_rdma_world_poll(0, CN_RDMA_WORLD_SEND, 1);
+		cn_rdma_world_step();
+		cn_rdma_world_wait(CN_MS(1));
+	}
+	settle();
+	if (fabric.n_too_long != before) {
+		cn_check_fail(&w->check, "U7", CN_TRACE_NONE, "a connection dies of a long packet");
+	}
+}
+
 static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	cn_rdma_cover_count(marks);
 	cn_rdma_world_init(seed, verbose);
 	cn_rdma_faults_play();
 	settle();
+	if (w->check.n == 0 && w->jumbo) {
+		change_width();
+		reconnect();
+	}
 	await_release();
 	if (w->check.n == 0) {
 		(void)probe_all(0);      /* which reports */

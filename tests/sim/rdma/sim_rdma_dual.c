@@ -11,7 +11,13 @@
  *     is up. Then only link 0 carries frames, and the standby's silence is not blamed on multicast.
  * Y5  No nonce is used twice.
  * Y6  Each buffer is free, in the pool or with a device. Closed nodes leave nothing open.
+ * Y7  A sound fabric has no link that is narrow, lossy or without multicast, and no failover.
+ * Y8  The report shows a narrow switch port on its own link alone, and no link goes down.
+ * Y9  Link 0 is shown as lossy if it loses packets, and then neither carries data nor flaps.
+ * Y10 A standby that passes no multicast uses its connections before it is needed, and its group
+ *     again once it does.
  */
+#include "dataplane/transport/rdma/rdma_mtu.h"
 #include "tests/sim/rdma/dual_world.h"
 #include "tests/sim/seeds.h"
 #include "tests/unit/rdma/fabric_parts.h"
@@ -22,7 +28,11 @@
 #define RETURN_MAX CN_SEC(10)
 /** Two ping intervals, and the silence that counts as a failure. */
 #define REPORT_MAX CN_MS(600)
-#define ALL_HOSTS  ((1U << RING_NODES) - 1)
+/** Two probes of a group, the numbered probe that announces the second, and some rest. */
+#define GROUP_MAX CN_SEC(7)
+/** An idle link with 10 % loss passes so long without a gap less than once in a million times. */
+#define LOSSY_MAX CN_SEC(110)
+#define ALL_HOSTS ((1U << RING_NODES) - 1)
 
 enum mark {
 	DROP,
@@ -37,6 +47,10 @@ enum mark {
 	RELOAD,
 	GCM_ON_BOTH,
 	BUNDLES_ON_BOTH,
+	SOUND,
+	NARROW,
+	LOSSY,
+	NO_MULTICAST,
 	OVER_50_MS,
 	OVER_100_MS,
 	N_MARKS
@@ -45,7 +59,8 @@ enum mark {
 static const char *const mark_names[N_MARKS] = {"packets dropped in silence", "connections failed",
 	"port down", "device reset", "address lost", "flapping link", "start without a device",
 	"node with one link", "link removed and added", "AES-GCM on both links",
-	"bundles on both links", "message over 50 ms", "message over 100 ms"};
+	"bundles on both links", "sound fabric", "narrow switch port", "lossy link",
+	"standby without multicast", "message over 50 ms", "message over 100 ms"};
 
 /** One link at some hosts, a bit for each. */
 struct place {
@@ -55,7 +70,7 @@ struct place {
 
 /** The reports' rows about a place. */
 struct rows {
-	uint32_t n, n_up, n_carrying;
+	uint32_t n, n_up, n_carrying, n_narrow, n_lossy, n_downs;
 };
 
 static struct cn_dual_world *const w = &cn_dual_world;
@@ -82,6 +97,9 @@ static struct rows rows_of(struct place at)
 				sum.n++;
 				sum.n_up += r->up;
 				sum.n_carrying += r->carries_data;
+				sum.n_narrow += r->narrow;
+				sum.n_lossy += r->lossy;
+				sum.n_downs += r->down_count;
 			}
 		}
 	}
@@ -243,6 +261,138 @@ static void play_brief_outage(struct place at)
 	await_return();
 }
 
+/* Faults that connections hide. */
+
+static struct rows rows_of_link(uint32_t link)
+{
+	return rows_of((struct place){link, ALL_HOSTS});
+}
+
+/** @return the peers on a link that get data by connection, although it is to go to the group */
+static uint32_t count_fallbacks(uint32_t link)
+{
+	uint32_t n = 0;
+
+	for (const struct bed_node *b = bed; b < bed + RING_NODES; b++) {
+		const struct cn_transport *t = b->rail[link];
+
+		for (uint32_t i = 0; t != NULL && t->port->multicast && i < t->n_peers; i++) {
+			n += t->peer[i].link != NULL && !t->peer[i].in_group;
+		}
+	}
+	return n;
+}
+
+static void play_sound(void)
+{
+	cn_dual_world_run(GROUP_MAX / 2); /* an earlier outage may have left a fallback */
+	for (cn_ns end = bed_now + GROUP_MAX; bed_now < end && w->check.n == 0;) {
+		cn_dual_world_run(CN_MS(100));
+		for (uint32_t link = 0; link < 2; link++) {
+			struct rows r = rows_of_link(link);
+
+			if (r.n_narrow + r.n_lossy + count_fallbacks(link) != 0 ||
+				r.n_carrying != (link == 0 ? r.n : 0)) {
+				CN_DUAL_WORLD_FAIL("Y7",
+					"link %u has %u narrow paths, %u lossy, %u without "
+					"multicast, %u in use",
+					link, r.n_narrow, r.n_lossy, count_fallbacks(link),
+					r.n_carrying);
+			}
+		}
+	}
+}
+
+/** The port narrows while the nodes are idle, and their next check finds it. */
+static void play_narrow(uint32_t link, uint32_t host)
+{
+	uint32_t n_downs = rows_of_link(link).n_downs;
+	struct rows r;
+
+	fabric.narrow[link * FABRIC_SECOND + host] = 1024 + below(3000);
+	for (uint32_t i = 0; i < RING_NODES; i++) {
+		cn_rdma_mtu_check(bed[i].rail[link]);
+	}
+	cn_dual_world_idle(CN_MS(200));
+	cn_dual_world_send_long();
+	cn_dual_world_run(CN_SEC(1));
+	r = rows_of((struct place){link, 1U << host});
+	if (r.n_narrow != r.n || rows_of_link(link).n_narrow != r.n ||
+		rows_of_link(1 - link).n_narrow != 0 || rows_of_link(link).n_downs != n_downs) {
+		CN_DUAL_WORLD_FAIL("Y8", "the narrow port on link %u is misjudged", link);
+	}
+}
+
+static void play_loss(uint32_t host)
+{
+	struct place at = {0, 1U << host};
+	struct rows r = rows_of(at);
+	uint32_t n_downs;
+
+	/* A card repeats a lone packet only after its timeout. */
+	fabric.repeat_ticks = below(2) == 0 ? 1 : 120;
+	fabric.loss[host] = 10 + (fabric.repeat_ticks == 1 ? below(20) : 0);
+	for (cn_ns end = bed_now + LOSSY_MAX; r.n_lossy != r.n && bed_now < end; r = rows_of(at)) {
+		cn_dual_world_idle(CN_MS(100));
+	}
+	if (r.n_lossy != r.n || r.n_carrying != 0 || rows_of_link(1).n_lossy != 0) {
+		CN_DUAL_WORLD_FAIL("Y9", "%u of %u paths are lossy, and %u carry data", r.n_lossy,
+			r.n, r.n_carrying);
+	}
+	n_downs = r.n_downs;
+	cn_dual_world_idle(CN_SEC(2));
+	if (rows_of(at).n_downs != n_downs) {
+		CN_DUAL_WORLD_FAIL("Y9", "the lossy link flaps");
+	}
+	fabric.loss[host] = 0;
+	cn_dual_world_idle(CN_MS(150)); /* connections repeat what they have lost */
+}
+
+static void play_no_multicast(uint32_t host)
+{
+	fabric.deaf[FABRIC_SECOND + host] = true;
+	cn_dual_world_run(GROUP_MAX);
+	if (count_fallbacks(1) < RING_NODES - 1 || count_fallbacks(0) != 0) {
+		CN_DUAL_WORLD_FAIL("Y10",
+			"%u paths of link 0 and %u of link 1 do without multicast",
+			count_fallbacks(0), count_fallbacks(1));
+		return;
+	}
+	play_outage((struct place){0, ALL_HOSTS}, CUT);
+	fabric.deaf[FABRIC_SECOND + host] = false;
+	await_return();
+	cn_dual_world_run(GROUP_MAX / 2);
+	if (count_fallbacks(1) != 0) {
+		CN_DUAL_WORLD_FAIL("Y10", "the standby does not return to multicast");
+	}
+}
+
+static void play_hidden_fault(uint64_t *marks)
+{
+	enum mark fault = SOUND + below(4);
+
+	if (w->jumbo && below(2) == 0) {
+		fault = NARROW;
+	} else if (fault == NARROW || (fault == NO_MULTICAST && !bed[0].rail[1]->port->multicast)) {
+		fault = SOUND;
+	}
+	if (w->verbose) {
+		printf("%8.0f %s\n", (double)bed_now / 1e6, mark_names[fault]);
+	}
+	marks[fault]++;
+	if (fault == NARROW) {
+		uint32_t link = below(2);
+
+		play_narrow(link, below(RING_NODES));
+	} else if (fault == LOSSY) {
+		play_loss(below(RING_NODES));
+	} else if (fault == NO_MULTICAST) {
+		play_no_multicast(below(RING_NODES));
+	} else {
+		play_sound();
+	}
+}
+
 static void start(uint64_t *marks)
 {
 	bed_dual_hosts = below(8) != 0 ? ALL_HOSTS : ALL_HOSTS & ~(1U << below(RING_NODES));
@@ -285,6 +435,9 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	check_standby();
 	if (below(2) == 0) {
 		play_brief_outage(any_place(0));
+	}
+	if (w->check.n == 0 && bed_dual_hosts == ALL_HOSTS && !fabric.iwarp) {
+		play_hidden_fault(marks);
 	}
 	marks[GCM_ON_BOTH] += w->n_gcm[0] != 0 && w->n_gcm[1] != 0;
 	marks[BUNDLES_ON_BOTH] += bed[0].rail[1] != NULL && bed[0].rail[1]->rdma.rx_bundles != 0;

@@ -60,8 +60,10 @@ struct fabric {
 	bool deaf[FABRIC_HOSTS];      /**< groups are joined, but not forwarded to it */
 	/** Its switch port drops packets with a longer payload [bytes]; 0: none. */
 	uint32_t narrow[FABRIC_HOSTS];
-	/** Its cable loses so many packets [%]. A connection repeats them at the next tick. */
+	/** Its cable loses so many packets [%]. A connection repeats them after `repeat_ticks`. */
 	uint32_t loss[FABRIC_HOSTS];
+	uint32_t repeat_ticks;
+	uint32_t n_too_long; /**< connections that have died of a packet that a switch drops */
 	uint64_t loss_state; /**< of the generator that chooses them */
 	bool hold;           /**< what is sent is delivered by fabric_pump() only */
 	/** The reset of a failed queue pair succeeds and does nothing: irdma_modify_qp_roce(). */

@@ -79,7 +79,7 @@ struct fake_qp {
 	uint32_t peer_host;
 	uint32_t peer_qpn;
 	const struct fake_id *asker; /**< the identifier that has sent a request for it */
-	bool repeats;                /**< its first packet was lost, and waits for the next tick */
+	uint32_t repeats_in; /**< ticks until its first packet, which was lost, is repeated */
 	bool in_group;
 	bool blocks_own; /**< its multicasts do not return to it */
 	uint16_t pkey_index;

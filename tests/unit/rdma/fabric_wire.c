@@ -174,9 +174,10 @@ static bool is_addressed(const struct fake_qp *to, const struct packet *p)
 	       fabric.mac[to->host] == p->ah->mac;
 }
 
-static bool passes_switch(uint32_t host, uint32_t len)
+static bool passes_switches(uint32_t from, uint32_t to, uint32_t len)
 {
-	return fabric.narrow[host] == 0 || len <= fabric.narrow[host];
+	return (fabric.narrow[from] == 0 || len <= fabric.narrow[from]) &&
+	       (fabric.narrow[to] == 0 || len <= fabric.narrow[to]);
 }
 
 static bool is_lost(uint32_t from, uint32_t to)
@@ -191,14 +192,12 @@ static bool path_carries(const struct fake_qp *q, const struct fake_qp *to, uint
 	uint32_t packet = CN_MIN(len, q->path_mtu);
 
 	return packet <= 128U << CN_MIN(fabric_mtu(q->host), fabric_mtu(to->host)) &&
-	       packet == CN_MIN(len, to->path_mtu) && passes_switch(q->host, packet) &&
-	       passes_switch(to->host, packet);
+	       packet == CN_MIN(len, to->path_mtu);
 }
 
 static bool datagram_passes(uint32_t from, uint32_t to, uint32_t len)
 {
-	return fabric_carries(from, to) && passes_switch(from, len) && passes_switch(to, len) &&
-	       !is_lost(from, to);
+	return fabric_carries(from, to) && passes_switches(from, to, len) && !is_lost(from, to);
 }
 
 static void send_datagram(struct fake_qp *q, const struct packet *p)
@@ -224,8 +223,15 @@ static bool send_connected(struct fake_qp *q, const struct packet *p)
 		fabric_fail_qp(q, IBV_WC_RETRY_EXC_ERR);
 		return false;
 	}
-	q->repeats = q->repeats || is_lost(q->host, to->host);
-	if (q->repeats || !fabric_carries(q->host, to->host)) {
+	if (!passes_switches(q->host, to->host, CN_MIN(p->len, q->path_mtu))) {
+		fabric.n_too_long++;
+		fabric_fail_qp(q, IBV_WC_RETRY_EXC_ERR);
+		return false;
+	}
+	if (q->repeats_in == 0 && is_lost(q->host, to->host)) {
+		q->repeats_in = CN_MAX(fabric.repeat_ticks, 1U);
+	}
+	if (q->repeats_in != 0 || !fabric_carries(q->host, to->host)) {
 		return false;
 	}
 	if (fabric_receive(to, p, q->host)) {
@@ -283,8 +289,7 @@ void fabric_tick(void)
 		if (q != NULL && q->stops_in != 0 && --q->stops_in == 0) {
 			finish_receives(q);
 		}
-		if (q != NULL && q->repeats) {
-			q->repeats = false;
+		if (q != NULL && q->repeats_in != 0 && --q->repeats_in == 0) {
 			pump(q, UINT32_MAX);
 		}
 		if (q != NULL && is_paced(q)) {

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Link probes on the fake fabric, whose ports have an MTU of 4096: what becomes of the failure
+ * detector's probes, what the log says, and what an older release gets. tests/sim/rdma has the
+ * rest. Node 1 sends.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "dataplane/transport/rdma/rdma_io.h"
+#include "dataplane/transport/rdma/rdma_link.h"
+#include "dataplane/transport/rdma/rdma_mtu.h"
+#include "rings/base/packet.h"
+#include "tests/unit/rdma/bed.h"
+
+#include <string.h>
+
+/** What an Ethernet MTU of 1500 leaves. */
+#define NARROW 1444U
+
+static int set_up(void **state)
+{
+	(void)state;
+	bed_reset();
+	bed_elem = 4096;
+	for (uint32_t i = 0; i < FABRIC_HOSTS; i++) {
+		fabric.mtu[i] = IBV_MTU_4096;
+	}
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	bed_end();
+	return 0;
+}
+
+static void form(void)
+{
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	bed_turn(100);
+}
+
+static void search(void)
+{
+	cn_rdma_mtu_check(bed[0].t);
+	bed_turn(100);
+}
+
+/** Sends a probe of the failure detector to node 2. @return whether it arrives */
+static bool detector_probe_arrives(uint32_t len)
+{
+	struct cn_tx tx = {.frame = bed_direct(1, len, 1), .to = 2};
+	bool arrived;
+
+	tx.frame->data[CN_PACKET_KIND_AT] = CN_PACKET_PROBE;
+	assert_int_equal(bed_ops->tx(bed[0].t, &tx, 1), 1);
+	cn_pool_put(bed[0].pool, tx.frame);
+	bed_turn(5);
+	arrived = bed[1].n_got != 0;
+	bed_clear(2);
+	return arrived;
+}
+
+static bool logs(const char *text)
+{
+	char line[CN_RDMA_REPORT_LEN];
+	bool found = false;
+
+	while (bed_ops->next_log(bed[0].t, line, sizeof line)) {
+		found = found || strstr(line, text) != NULL;
+	}
+	return found;
+}
+
+static void port_narrows__detectors_probe_fails_and_the_connection_stays(void **state)
+{
+	(void)state;
+	form();
+	assert_true(detector_probe_arrives(4096));
+	fabric.narrow[1] = NARROW;
+	assert_false(detector_probe_arrives(NARROW + 1));
+	assert_true(detector_probe_arrives(NARROW));
+	assert_int_equal(fabric.n_too_long, 0);
+}
+
+static void netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path(void **state)
+{
+	(void)state;
+	bed_netmtu = 9000;
+	form();
+	assert_true(detector_probe_arrives(9000));
+	fabric.narrow[1] = NARROW;
+	search();
+	assert_false(detector_probe_arrives(9000));
+	assert_false(detector_probe_arrives(NARROW + 1));
+	assert_true(detector_probe_arrives(NARROW));
+}
+
+static void detectors_probe__does_not_hide_that_multicast_fails(void **state)
+{
+	(void)state;
+	form();
+	for (uint32_t i = 0; i < 2; i++) {
+		assert_int_equal(bed_ops->check(bed[1].t, false), CN_LINK_UP);
+		assert_true(detector_probe_arrives(100));
+		search();
+	}
+	assert_int_equal(bed[1].t->peer[0].unheard, bed[1].t->port->multicast);
+}
+
+static void narrow_and_wide_again__the_log_says_both(void **state)
+{
+	(void)state;
+	fabric.narrow[1] = NARROW;
+	form();
+	assert_true(logs("to node 2 carries 1444 bytes in a packet, although the ports take 4096"));
+	fabric.narrow[1] = 0;
+	assert_int_equal(bed_ops->check(bed[0].t, false), CN_LINK_UP);
+	bed_turn(100);
+	assert_true(logs("to node 2 carries full packets again"));
+}
+
+static void no_datagram_passes__the_last_result_stays(void **state)
+{
+	(void)state;
+	fabric.narrow[1] = NARROW;
+	form();
+	fabric.mac[1]++; /* datagrams go astray, and the connection works */
+	cn_rdma_link_fail(bed[0].t, bed[0].t->peer[0].link);
+	fabric.fail[FABRIC_AH] = 1000;
+	bed_turn(3000);
+	fabric.fail[FABRIC_AH] = 0;
+	assert_int_equal(bed_connected(1), 1);
+	assert_int_equal(bed[0].t->peer[0].link->piece, NARROW);
+}
+
+static void probe_waits_behind_a_flood__its_question_waits_too(void **state)
+{
+	uint64_t before;
+
+	(void)state;
+	form();
+	fabric.datagrams_a_tick = 1;
+	for (uint32_t i = 0; i < 40; i++) {
+		assert_int_equal(bed_send(1, CN_TO_ALL, 100, 1), 1);
+	}
+	before = bed[0].t->rdma.tx_probes;
+	search();
+	assert_int_equal(bed[0].t->rdma.tx_probes - before, 1);
+}
+
+static void older_release__gets_no_probe_and_full_pieces(void **state)
+{
+	(void)state;
+	fabric.no_probes_flag = true;
+	bed_dual_hosts = 3;
+	form();
+	bed_turn(7000);
+	for (uint32_t link = 0; link < 2; link++) {
+		const struct cn_transport *t = bed[0].rail[link];
+
+		assert_int_equal(t->peer[0].link->piece, t->peer[0].link->elem);
+		assert_int_equal(t->peer[0].link->search.step, CN_RDMA_SEARCH_IDLE);
+		assert_int_equal(bed[1].rail[link]->rdma.rx_ud, 0);
+		assert_int_equal(t->rdma.unheard, 0);
+	}
+}
+
+static void answer_without_a_question__ignored(void **state)
+{
+	(void)state;
+	form();
+	assert_true(cn_rdma_tx_word(bed[1].t, bed[1].t->peer[0].link, CN_RDMA_WORD_ANSWER | 1200));
+	cn_rdma_tx_flush(bed[1].t);
+	bed_turn(5);
+	assert_int_equal(bed[0].t->peer[0].narrow, 0);
+	assert_int_equal(bed[0].t->peer[0].link->search.step, CN_RDMA_SEARCH_IDLE);
+}
+
+int main(void)
+{
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		CASE(port_narrows__detectors_probe_fails_and_the_connection_stays),
+		CASE(netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path),
+		CASE(detectors_probe__does_not_hide_that_multicast_fails),
+		CASE(narrow_and_wide_again__the_log_says_both),
+		CASE(no_datagram_passes__the_last_result_stays),
+		CASE(probe_waits_behind_a_flood__its_question_waits_too),
+		CASE(older_release__gets_no_probe_and_full_pieces),
+		CASE(answer_without_a_question__ignored),
+	};
+#undef CASE
+
+	return BED_RUN(tests);
+}

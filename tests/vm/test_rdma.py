@@ -26,6 +26,7 @@ import time
 
 import durable_book
 import guest
+import rdma_class
 import rdma_hot
 import rdma_links
 import rdma_streams
@@ -525,6 +526,7 @@ def main():
                for data in ("multicast", "rc") if args.full]
             + [("durable, filtered", lambda: durable_filtered(g, args.build)),
                ("outage", lambda: outage(g, args.build))] * args.full
+            + rdma_class.parts(g, args)
             + rdma_streams.parts(g, args) + rdma_hot.parts(g, args) + rdma_links.parts(g, args)
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full]

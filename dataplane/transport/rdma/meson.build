@@ -9,6 +9,7 @@ if dep_verbs.found()
     'rdma_bulk_cm.c',
     'rdma_bulk_mem.c',
     'rdma_bundle.c',
+    'rdma_class.c',
     'rdma_cm.c',
     'rdma_depth.c',
     'rdma_dual.c',

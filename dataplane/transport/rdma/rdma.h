@@ -83,6 +83,12 @@ struct cn_rdma_port {
 	uint16_t pkey_index;
 	__be16 pkey;
 	union ibv_gid gid;
+	struct cn_rdma_own_route {
+		bool is_known;
+		bool is_reported; /**< the log says that it is not known */
+		uint8_t traffic_class;
+		uint8_t service_level;
+	} route; /**< what the host gives to data; see rdma_class.h */
 	struct ibv_device_attr attr;
 	struct ibv_pd *pd;
 	struct ibv_td *td;

@@ -7,6 +7,7 @@
 #include "dataplane/transport/rdma/rdma_group.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_class.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
@@ -83,12 +84,28 @@ static void join(struct cn_rdma_cm *m, cn_ns now)
 	}
 }
 
+static void find_class(struct cn_rdma_cm *m)
+{
+	struct cn_rdma_port *p = m->port;
+	int rc = cn_rdma_class_find(p, &m->local);
+
+	if (rc != 0 && !p->route.is_known && !p->route.is_reported && p->conf.traffic_class == 0) {
+		p->route.is_reported = true;
+		cn_rdma_report_add(&m->report,
+			"%s cannot find its default traffic class (%s), so multicasts have none: "
+			"on a lossless fabric, set rdma.traffic_class",
+			p->ctx->device->name, strerrordesc_np(-rc));
+	}
+}
+
 static void joined(struct cn_rdma_cm *m, const struct rdma_ud_param *p, cn_ns now)
 {
 	struct cn_rdma_group *g = &m->group;
 	struct ibv_ah_attr a = p->ah_attr;
 	struct ibv_ah *ah;
 
+	find_class(m);
+	cn_rdma_class_use(m->port, &a);
 	cn_rdma_port_address(m->port, &a);
 	g->attr = a;
 	ah = cn_rdma_ah_find(m->port, &a);

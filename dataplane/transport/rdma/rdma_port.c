@@ -6,6 +6,7 @@
 
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_bulk_mem.h"
+#include "dataplane/transport/rdma/rdma_class.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/socket.h"
@@ -26,6 +27,8 @@ void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
 	}
 	if (p->conf.traffic_class != 0) {
 		a->grh.traffic_class = p->conf.traffic_class;
+	} else if (p->route.traffic_class != 0) { /* an accepted connection has the peer's */
+		a->grh.traffic_class = p->route.traffic_class;
 	}
 }
 
@@ -263,6 +266,7 @@ bool cn_rdma_port_differs(const struct cn_rdma_port *p, const struct cn_addr *lo
 static int find_device(
 	struct cn_rdma_port *p, const struct cn_addr *local, char *errbuf, uint32_t errlen)
 {
+	struct sockaddr_storage own;
 	int rc = bind_address(p, local, errbuf, errlen);
 
 	if (rc != 0) {
@@ -270,7 +274,13 @@ static int find_device(
 	}
 	cn_assert(p->ctx != NULL);
 	rc = check_named(p, errbuf, errlen);
-	return rc == 0 ? query(p, errbuf, errlen) : rc;
+	rc = rc == 0 ? query(p, errbuf, errlen) : rc;
+	if (rc == 0) {
+		p->route = (struct cn_rdma_own_route){0}; /* it may be of another device */
+		(void)cn_socket_address(local, &own);     /* the port was found by it */
+		(void)cn_rdma_class_find(p, &own);        /* each join tries again, and reports */
+	}
+	return rc;
 }
 
 /** Asks for a shared receive queue: the kernel may report what an older provider lacks. */

@@ -97,7 +97,12 @@ void cn_rdma_port_qp_close(struct cn_rdma_port *p, struct ibv_qp *qp);
  */
 CN_MUST_CHECK int cn_rdma_port_revive(struct cn_rdma_port *p);
 
-/** Puts the configured source address, service level and class into an address. @role helper */
+/**
+ * Puts the configured source address, service level and class into an address. Without a configured
+ * class it takes the port's default.
+ *
+ * @role helper
+ */
 void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a);
 
 /**

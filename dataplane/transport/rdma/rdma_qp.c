@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_qp.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_class.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "dataplane/transport/rdma/rdma_note.h"
@@ -61,6 +62,7 @@ static void use_data_class(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
 	/* That path has the control class already, and data may have none. */
 	if (p->multicast && p->conf.control_traffic_class != 0) {
 		a->grh.traffic_class = 0;
+		cn_rdma_class_use(p, a);
 	}
 	cn_rdma_port_address(p, a);
 }

@@ -97,6 +97,10 @@ struct fabric {
 	uint32_t n_requests;            /**< sends that were posted */
 	uint32_t n_foreign_events;      /**< of an application, waiting in librdmacm's contexts */
 	uint32_t n_armed;               /**< calls that arm a completion queue */
+	/** The traffic class of a host's routes that ask for none. Its joins lack it. */
+	uint8_t default_tos[FABRIC_HOSTS];
+	bool maps_levels;  /**< a route's service level is its class / 32 */
+	bool no_own_route; /**< no route to the own address is found */
 	/** Sees each message that a host receives, and may change it; or NULL. */
 	void (*tap)(uint32_t host, bool datagram, uint8_t *data, uint32_t len);
 };

@@ -41,7 +41,8 @@ static struct rdma_event_channel *channel_open(void)
 	return &ch->ch;
 }
 
-/* The channel of a stranger, who writes requests and reads no answer (fabric_request()). */
+/* The channel of a stranger, who writes requests and reads no answer (fabric_request()), and of
+ * identifiers that wait in each call. Of the faults, only no_own_route is about those. */
 static struct fake_channel nobody;
 
 static void event(struct fake_id *id, enum rdma_cm_event_type type, const void *data, uint8_t len)
@@ -108,11 +109,11 @@ static int id_create(struct rdma_event_channel *c, struct rdma_cm_id **ret, void
 	struct fake_id *id;
 
 	(void)ps;
-	if (fabric_fails(FABRIC_ID)) {
+	if (c != NULL && fabric_fails(FABRIC_ID)) {
 		return -1;
 	}
 	id = fabric_make(sizeof *id);
-	id->channel = CN_CONTAINER_OF(c, struct fake_channel, ch);
+	id->channel = c != NULL ? CN_CONTAINER_OF(c, struct fake_channel, ch) : &nobody;
 	id->id.context = context;
 	id->id.channel = c;
 	*ret = &id->id;
@@ -208,7 +209,7 @@ static int resolve_addr(struct rdma_cm_id *i, struct sockaddr *from, struct sock
 	struct fake_id *id = CN_CONTAINER_OF(i, struct fake_id, id);
 
 	(void)ms;
-	if (fabric_fails(FABRIC_RESOLVE)) {
+	if (i->channel != NULL && fabric_fails(FABRIC_RESOLVE)) {
 		return -1;
 	}
 	id->host = host_of(from);
@@ -220,21 +221,32 @@ static int resolve_addr(struct rdma_cm_id *i, struct sockaddr *from, struct sock
 
 static int resolve_route(struct rdma_cm_id *i, int ms)
 {
+	struct fake_id *id = CN_CONTAINER_OF(i, struct fake_id, id);
+
 	(void)ms;
-	if (fabric_fails(FABRIC_ROUTE)) {
+	if (i->channel != NULL && fabric_fails(FABRIC_ROUTE)) {
 		return -1;
 	}
-	event(CN_CONTAINER_OF(i, struct fake_id, id), RDMA_CM_EVENT_ROUTE_RESOLVED, NULL, 0);
+	if (fabric.no_own_route && id->to == id->host) {
+		errno = ENETUNREACH;
+		return -1;
+	}
+	if (id->path.traffic_class == 0) {
+		id->path.traffic_class = fabric.default_tos[id->host];
+	}
+	id->path.sl = fabric.maps_levels ? id->path.traffic_class / 32 : 0;
+	i->route.path_rec = &id->path;
+	i->route.num_paths = 1;
+	event(id, RDMA_CM_EVENT_ROUTE_RESOLVED, NULL, 0);
 	return 0;
 }
 
 static int option(struct rdma_cm_id *i, int level, int name, void *value, size_t len)
 {
-	(void)i;
-	(void)level;
-	(void)name;
-	(void)value;
-	(void)len;
+	if (level == RDMA_OPTION_ID && name == RDMA_OPTION_ID_TOS) {
+		cn_assert(len == 1);
+		CN_CONTAINER_OF(i, struct fake_id, id)->path.traffic_class = *(uint8_t *)value;
+	}
 	return 0;
 }
 
@@ -255,6 +267,7 @@ static void request(struct fake_id *id, const void *data, uint8_t len)
 	in->host = id->to;
 	in->to = id->host;
 	in->mtu = id->mtu;
+	in->path = id->path;
 	in->id.verbs = &fabric_hosts[in->host].context;
 	in->peer = id;
 	id->peer = in;
@@ -370,6 +383,8 @@ static int qp_attr(struct rdma_cm_id *i, struct ibv_qp_attr *a, int *mask)
 	a->ah_attr = (struct ibv_ah_attr){.dlid = (uint16_t)id->to,
 		.is_global = 1,
 		.grh = {.dgid.raw[15] = (uint8_t)(id->to + 1), .flow_label = ++flow_label}};
+	a->ah_attr.grh.traffic_class = id->path.traffic_class;
+	a->ah_attr.sl = id->path.sl;
 	a->path_mtu = id->mtu;
 	a->dest_qp_num = id->peer != NULL ? id->peer->qpn : 0;
 	a->pkey_index = fabric.pkey_index;

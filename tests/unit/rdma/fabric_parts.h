@@ -123,6 +123,8 @@ struct fake_id {
 	bool confirmed; /**< it was told that the connection is established */
 	uint32_t qpn;
 	enum ibv_mtu mtu; /**< of the port that asked */
+	/** The class and level of the route, which that port has chosen too. */
+	struct ibv_sa_path_rec path;
 };
 
 struct host {

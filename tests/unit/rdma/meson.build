@@ -4,8 +4,8 @@ if dep_verbs.found()
   rdma_bed_deps = [dep_threads, dep_cases, dep_transport, dep_verbs]
   dep_rdma_bed = declare_dependency(dependencies: rdma_bed_deps,
     link_with: static_library('rdma_bed', rdma_bed, dependencies: rdma_bed_deps))
-  foreach name : ['rdma', 'rdma_block', 'rdma_bulk', 'rdma_cards', 'rdma_cm', 'rdma_dual',
-    'rdma_parts', 'rdma_port', 'rdma_probe', 'rdma_seal']
+  foreach name : ['rdma', 'rdma_block', 'rdma_bulk', 'rdma_cards', 'rdma_class', 'rdma_cm',
+    'rdma_dual', 'rdma_parts', 'rdma_port', 'rdma_probe', 'rdma_seal']
     test(name, executable('test_' + name, 'test_' + name + '.c',
       dependencies: [dep_unit, dep_rdma_bed]), suite: 'unit')
   endforeach

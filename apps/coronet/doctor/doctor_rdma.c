@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/doctor/doctor_rdma.h"
 
+#include "apps/coronet/doctor/doctor_arp.h"
 #include "controlplane/config/resolve/conf_interface.h"
 #include "dataplane/transport/transport.h"
 
@@ -388,6 +389,7 @@ static bool check_port(struct cn_doctor *x, struct port *p)
 		check_settings(x, p);
 	}
 	check_partition(x, p);
+	cn_doctor_arp(x, subject(x, p), &x->p->rdma->link[p->link]);
 	check_family(x, p->device);
 	check_verbs(x, p);
 	return true;

@@ -459,6 +459,56 @@ static void cn_doctor_examine__two_rdma_links__each_port(void **state)
 	assert_non_null(strstr(said, "subnet manager"));
 }
 
+#define IPV4   "/proc/sys/net/ipv4/conf"
+#define ROUTES "Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT\n"
+#define ARP    "IP address HW type Flags HW address Mask Device\n"
+
+/** eth0 has 10.0.0.0/24, and eth1 this network. */
+static void put_routes(uint32_t network, uint32_t mask, uint32_t gateway)
+{
+	char text[256];
+
+	(void)snprintf(text, sizeof text,
+		ROUTES "eth1\t%08X\t%08X\t0001\t0\t0\t0\t%08X\t0\t0\t0\n"
+		       "eth0\t%08X\t00000000\t0001\t0\t0\t0\t%08X\t0\t0\t0",
+		htonl(network), htonl(gateway), htonl(mask), htonl(0x0a000000), htonl(0xffffff00));
+	put("/proc/net/route", text);
+}
+
+static void cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evidence(void **state)
+{
+	static const char *const remedies[] = {
+		IPV4 "/all/arp_ignore", IPV4 "/eth1/arp_ignore", IPV4 "/eth1/arp_filter"};
+	struct cn_doctor_patient p = rdma_host();
+
+	(void)state;
+	put_routes(0x0a000000, 0xffffff00, 0);
+	assert_int_equal(examine(&p), 0); /* the settings cannot be read */
+	for (size_t i = 0; i < CN_ARRAY_LEN(remedies); i++) {
+		put(remedies[i], "0");
+	}
+	for (size_t i = 0; i < CN_ARRAY_LEN(remedies); i++) {
+		assert_int_equal(examine(&p), 1);
+		assert_non_null(strstr(said, "eth1 is in the subnet of eth0"));
+		assert_non_null(strstr(said, "`sysctl net.ipv4.conf.all.arp_ignore=1`"));
+		put(remedies[i], "1");
+		assert_int_equal(examine(&p), 0);
+		put(remedies[i], "0");
+	}
+	put_routes(0x0a000000, 0xffffff00, 0x0a000101);
+	assert_int_equal(examine(&p), 0);
+	put_routes(0x0a000000, 0xff000000, 0);
+	assert_int_equal(examine(&p), 0);
+	put_routes(0x0a000100, 0xffffff00, 0);
+	put("/proc/net/arp", ARP "10.0.0.2 0x1 0x2 02:00:00:00:00:01 * eth0\n"
+				 "10.0.1.2 0x1 0x2 02:00:00:00:00:01 * eth1\n"
+				 "10.0.0.3 0x1 0x0 00:00:00:00:00:00 * eth1");
+	assert_int_equal(examine(&p), 0);
+	put("/proc/net/arp", ARP "10.0.0.2 0x1 0x2 02:00:00:00:00:01 * eth1");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "eth1 hears neighbours of eth0"));
+}
+
 static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
 {
 	struct cn_doctor_patient p = rdma_host();
@@ -726,6 +776,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
 		ON_A_HOST(cn_doctor_examine__two_rdma_links__each_port),
+		ON_A_HOST(cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evidence),
 		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),
 		ON_A_HOST(cn_doctor_examine__large_cluster__limits_to_raise),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),

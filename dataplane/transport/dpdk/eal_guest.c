@@ -239,7 +239,7 @@ static void drain(uint16_t id)
  * up. A start or a reset that has failed leaves such queues. */
 static void set_up_missing_queues(uint16_t id, struct rte_mempool *pool)
 {
-	unsigned socket = (unsigned)rte_eth_dev_socket_id(id);
+	unsigned socket = (unsigned)SOCKET_ID_ANY; /* the card's NUMA node may have no hugepages */
 	uint16_t n_rx = CN_DPDK_DESCRIPTORS;
 	uint16_t n_tx = CN_DPDK_DESCRIPTORS;
 	struct rte_eth_rxq_info rx;

@@ -183,10 +183,8 @@ static int configure(const struct cn_dpdk_port *p)
 	return rc;
 }
 
-static int start(const struct cn_dpdk_port *p)
+static int start_on(const struct cn_dpdk_port *p, unsigned socket)
 {
-	int own = rte_eth_dev_socket_id(p->id);
-	unsigned socket = (unsigned)(own != SOCKET_ID_ANY ? own : p->mem->frames->mz->socket_id);
 	int rc = 0;
 
 	for (uint16_t q = 0; q < p->n_queues && rc == 0; q++) {
@@ -196,6 +194,16 @@ static int start(const struct cn_dpdk_port *p)
 		rc = rte_eth_tx_queue_setup(p->id, 0, p->n_tx_desc, socket, NULL);
 	}
 	return rc == 0 ? rte_eth_dev_start(p->id) : rc;
+}
+
+/** The queues lie on the card's NUMA node, unless that has no hugepages left. */
+static int start(const struct cn_dpdk_port *p)
+{
+	int own = rte_eth_dev_socket_id(p->id);
+	int near = own != SOCKET_ID_ANY ? own : p->mem->frames->mz->socket_id;
+	int rc = start_on(p, (unsigned)near);
+
+	return rc == -ENOMEM ? start_on(p, (unsigned)SOCKET_ID_ANY) : rc;
 }
 
 /** @return buffers that the pool has for each receive queue */

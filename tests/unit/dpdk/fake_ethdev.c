@@ -296,6 +296,12 @@ static uint32_t buffers_per_packet(const struct fake_device *d, struct rte_mempo
 	return (longest + size - 1) / size;
 }
 
+static bool is_empty(uint16_t port_id, unsigned socket_id)
+{
+	return fake_devices[port_id].has_empty_node &&
+	       (int)socket_id == rte_eth_dev_socket_id(port_id);
+}
+
 int rte_eth_rx_queue_setup(uint16_t port_id, uint16_t rx_queue_id, uint16_t nb_rx_desc,
 	unsigned socket_id, const struct rte_eth_rxconf *rx_conf, struct rte_mempool *mb_pool)
 {
@@ -303,11 +309,13 @@ int rte_eth_rx_queue_setup(uint16_t port_id, uint16_t rx_queue_id, uint16_t nb_r
 	uint32_t buffers = buffers_per_packet(d, mb_pool);
 	uint32_t n = d->clamp_desc != 0 ? RTE_MIN(nb_rx_desc, d->clamp_desc) : nb_rx_desc;
 
-	(void)socket_id;
 	(void)rx_conf;
 	fake_require(!d->started && rx_queue_id < d->n_queues, "setting up a wrong queue");
 	if (buffers > 1 && (d->conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_SCATTER) == 0) {
 		return refuse(EINVAL, "the buffers are too short without scatter");
+	}
+	if (is_empty(port_id, socket_id)) {
+		return -ENOMEM;
 	}
 	if (d->refuse_desc != 0 && n > d->refuse_desc) {
 		return refuse(ENOMEM, "no memory for so many descriptors");
@@ -323,11 +331,10 @@ int rte_eth_tx_queue_setup(uint16_t port_id, uint16_t tx_queue_id, uint16_t nb_t
 	unsigned socket_id, const struct rte_eth_txconf *tx_conf)
 {
 	(void)nb_tx_desc;
-	(void)socket_id;
 	(void)tx_conf;
 	fake_require(
 		!fake_devices[port_id].started && tx_queue_id == 0, "setting up a wrong queue");
-	return 0;
+	return is_empty(port_id, socket_id) ? -ENOMEM : 0;
 }
 
 /* Starting, failing, stopping. */

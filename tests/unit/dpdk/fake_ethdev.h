@@ -80,6 +80,7 @@ struct fake_device {
 	uint32_t reset_failures; /**< so many resets fail */
 	bool refuses_vlan;       /**< no VLAN can be added to its filter */
 	bool is_link_down;
+	bool has_empty_node; /**< its NUMA node has no memory for queues */
 	/* Counters. */
 	uint32_t n_missed;    /**< packets for which a queue had no space */
 	uint32_t n_to_kernel; /**< packets that were left to the kernel */

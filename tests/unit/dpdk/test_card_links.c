@@ -214,6 +214,18 @@ static void pause__off__holds_after_a_reset_or_is_explained(void **state)
 	}
 }
 
+static void start__no_memory_on_the_cards_node__receives_also_after_a_reset(void **state)
+{
+	struct fixture *x = *state;
+
+	x->device->has_empty_node = true;
+	fixture_open(x);
+	assert_null(strstr(x->text, "memory"));
+	reset(x);
+	fixture_inject(x, FIXTURE_DATA, 200);
+	fixture_expect(x, 1, NULL);
+}
+
 static void check__member_or_mana__judged_as_a_card(void **state)
 {
 	struct fixture *x = *state;
@@ -239,6 +251,7 @@ static const struct CMUnitTest cases[] = {
 	cmocka_unit_test(fec__set__holds_after_a_reset_or_is_explained),
 	cmocka_unit_test(fec__link_down__set_also_after_a_reset),
 	cmocka_unit_test(pause__off__holds_after_a_reset_or_is_explained),
+	cmocka_unit_test(start__no_memory_on_the_cards_node__receives_also_after_a_reset),
 	cmocka_unit_test(check__member_or_mana__judged_as_a_card),
 };
 

@@ -68,7 +68,8 @@ class Ring:
             totem = {"token": 10 * TOKEN_MS, "idle": "spin", "poll_core": (i - 1) % 2}
         addrs = {n: f"10.77.0.{n}" for n in NODES}
         text = netns.conf_text(addrs, "dpdk", totem)
-        ports = (f"\tport {{\n\t\tdevice: {self.pci[i - 1]}\n"
+        pause = "\t\tpause_frames: off\n" * (self.model == "e1000e")
+        ports = (f"\tport {{\n\t\tdevice: {self.pci[i - 1]}\n{pause}"
                  f"\t\taddress: 10.77.0.{i}/24\n\t}}\n")
         memory = 64
         if self.second:

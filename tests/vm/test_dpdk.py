@@ -51,6 +51,8 @@ def ring(g, build, model, pci, cable):
     text = r.verdict()
     if model in INTERRUPTS and any(r.counter(i, "dpdk.0.sleeps") < 100 for i in NODES):
         raise Failed("a node does not sleep on its device's interrupt")
+    if "refuses dpdk.port.pause_frames" in r.daemons[1].text:
+        raise Failed(r.daemons[1].text)
     r.stop()
     return text
 

@@ -133,9 +133,16 @@ static void turn_pause_off(const struct cn_card *card)
 	int rc = rte_eth_dev_flow_ctrl_get(card->id, &pause); /* drivers check the thresholds too */
 
 	if (rc == 0) {
+		struct rte_eth_fc_conf forced;
+
 		pause.mode = RTE_ETH_FC_NONE;
-		pause.autoneg = 0;
-		rc = rte_eth_dev_flow_ctrl_set(card->id, &pause);
+		forced = pause;
+		forced.autoneg = 0;
+		rc = rte_eth_dev_flow_ctrl_set(card->id, &forced);
+		/* e1000, igb and igc refuse a change of autoneg, but can negotiate no pause. */
+		if (rc != 0 && pause.autoneg != 0) {
+			rc = rte_eth_dev_flow_ctrl_set(card->id, &pause);
+		}
 	}
 	if (rc != 0) {
 		cn_eal_log_add("device %s: its driver refuses dpdk.port.pause_frames (%s): turn "

@@ -81,6 +81,8 @@ struct fake_device {
 	bool refuses_vlan;       /**< no VLAN can be added to its filter */
 	bool is_link_down;
 	bool has_empty_node; /**< its NUMA node has no memory for queues */
+	/** Refuses another autoneg than it reports, as eth_em_flow_ctrl_set(), igb and igc do. */
+	bool keeps_pause_autoneg;
 	/* Counters. */
 	uint32_t n_missed;    /**< packets for which a queue had no space */
 	uint32_t n_to_kernel; /**< packets that were left to the kernel */

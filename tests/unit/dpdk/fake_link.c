@@ -94,7 +94,7 @@ int rte_eth_dev_flow_ctrl_get(uint16_t port_id, struct rte_eth_fc_conf *fc_conf)
 
 	*fc_conf = (struct rte_eth_fc_conf){.high_water = HIGH_WATER,
 		.mode = d->is_pause_off ? RTE_ETH_FC_NONE : RTE_ETH_FC_FULL,
-		.autoneg = !d->is_pause_off};
+		.autoneg = !d->is_pause_off || d->keeps_pause_autoneg};
 	return d->card->has_pause ? 0 : -ENOTSUP;
 }
 
@@ -105,6 +105,10 @@ int rte_eth_dev_flow_ctrl_set(uint16_t port_id, struct rte_eth_fc_conf *fc_conf)
 	if (!d->card->has_pause || fc_conf->high_water != HIGH_WATER) {
 		return d->card->has_pause ? -EINVAL : -ENOTSUP;
 	}
-	d->is_pause_off = fc_conf->mode == RTE_ETH_FC_NONE && fc_conf->autoneg == 0;
+	if (d->keeps_pause_autoneg && fc_conf->autoneg == 0) {
+		return -ENOTSUP;
+	}
+	d->is_pause_off = fc_conf->mode == RTE_ETH_FC_NONE &&
+			  (fc_conf->autoneg == 0 || d->keeps_pause_autoneg);
 	return 0;
 }

@@ -214,6 +214,12 @@ static void pause__off__holds_after_a_reset_or_is_explained(void **state)
 	}
 }
 
+static void pause__driver_keeps_autoneg__the_same(void **state)
+{
+	((struct fixture *)*state)->device->keeps_pause_autoneg = true;
+	pause__off__holds_after_a_reset_or_is_explained(state);
+}
+
 static void start__no_memory_on_the_cards_node__receives_also_after_a_reset(void **state)
 {
 	struct fixture *x = *state;
@@ -251,6 +257,7 @@ static const struct CMUnitTest cases[] = {
 	cmocka_unit_test(fec__set__holds_after_a_reset_or_is_explained),
 	cmocka_unit_test(fec__link_down__set_also_after_a_reset),
 	cmocka_unit_test(pause__off__holds_after_a_reset_or_is_explained),
+	cmocka_unit_test(pause__driver_keeps_autoneg__the_same),
 	cmocka_unit_test(start__no_memory_on_the_cards_node__receives_also_after_a_reset),
 	cmocka_unit_test(check__member_or_mana__judged_as_a_card),
 };

@@ -58,7 +58,7 @@ _coronet() {
 	conf | config) options='-n' verbs='check diff doc print show' ;;
 	diagnose | status) options='--all --json' ;;
 	disable | enable) options='--force --root' ;;
-	doctor) options='-n' ;;
+	doctor) options='-n --json --speed' ;;
 	dpdk) options='-c -s -w --count --duration --json --port --snaplen'
 		verbs='capture ports stats' ;;
 	groups) options='--json' ;;

@@ -158,6 +158,14 @@ int cn_cmd_rdma(int argc, char **argv);
  */
 int cn_cmd_doctor(int argc, char **argv);
 
+/** `coronet doctor --speed`; without that option, cn_cmd_doctor(). @role any */
+int cn_cmd_doctor_speed(int argc, char **argv);
+
+struct cn_conf_diags;
+
+/** Says why a file could not be read. Warnings stand in no one's way. @role any */
+void cn_cmd_doctor_say_why(const struct cn_conf_diags *d, int err);
+
 /**
  * `coronet enable [--root DIRECTORY]`: from now on coronetd is what services of this host mean by
  * corosync.service, and its programs load our client libraries. Parameters as above. May be

@@ -130,8 +130,10 @@ static const struct command {
 	{"rdma", cn_cmd_rdma, "port of the RDMA transport, its connections and counters",
 		"usage: coronet rdma status    port, queues, connections, errors\n"
 		"       coronet rdma stats     the non-zero counters of the port\n"},
-	{"doctor", cn_cmd_doctor, "check this host's tuning and devices for a configuration",
+	{"doctor", cn_cmd_doctor_speed, "check this host's tuning and devices for a configuration",
 		"usage: coronet doctor [-n NODEID] [FILE]\n"
+		"       coronet doctor --speed [--json]   what would make the running daemon "
+		"faster\n"
 		"FILE is " CN_CONF_FILE " unless given.\n"},
 	{"enable", cn_cmd_enable, "let this host's services use coronetd as corosync.service",
 		"usage: coronet enable [--force] [--root DIRECTORY]\n"},

@@ -6,7 +6,7 @@ coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/do
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
   'doctor/doctor_large.c', 'doctor/doctor_latency.c', 'doctor/doctor_links.c',
   'doctor/doctor_frames.c', 'doctor/doctor_patience.c', 'doctor/doctor_rdma.c',
-  'doctor/doctor_arp.c', 'doctor/doctor_stall.c',
+  'doctor/doctor_demands.c', 'doctor/doctor_speed.c', 'doctor/doctor_arp.c', 'doctor/doctor_stall.c',
   'doctor/doctor_process.c', 'doctor/doctor_realtime.c', 'doctor/doctor_xdp.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')
@@ -35,7 +35,7 @@ subdir('serve')
 
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
-  'capture/capture_file.c', 'capture/cmd_capture.c',
+  'capture/capture_file.c', 'capture/cmd_capture.c', 'doctor/cmd_doctor_speed.c',
   'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c', 'groups/ring_probe.c', 'replica/retire.c',
   'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
   'status/cmd_status.c', 'status/cmd_transport.c',

@@ -17,6 +17,7 @@ from pathlib import Path
 from queue import SimpleQueue
 from typing import Any
 
+import advice
 import inventory
 import stages
 import stalls
@@ -42,7 +43,7 @@ class Agent:
     def work(self) -> None:
         handlers: dict[str, Callable[..., object]] = {
             "describe": self.describe, "stalls": self.meter.take, "beside": self.run_beside,
-            "stages": lambda: stages.read(self.bench),
+            "stages": lambda: stages.read(self.bench), "doctor": self.ask_doctor,
             "bench": self.run_bench, "replica": self.start_replica, "writes": self.time_writes}
         while True:
             try:
@@ -61,7 +62,11 @@ class Agent:
         host = inventory.describe(self.bench, directory)
         if inventory.is_corosync(host):
             self.environment["LD_LIBRARY_PATH"] = inventory.corosync_libraries()
-        return {**host, "can_flood": True}
+        return {**host, "can_flood": True, "can_advise": True}
+
+    def ask_doctor(self, seconds: float) -> dict[str, object]:
+        doctor = self.spawn(inventory.coronet_tool(self.bench), "doctor", "--speed", "--json")
+        return advice.of_doctor(doctor, seconds)
 
     def spawn(self, program: Path, *arguments: str) -> "subprocess.Popen[str]":
         # The parent-death signal ends the process even if the agent is killed.

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
+import advice
 import host_agent
 import page
 from baseline import Baseline
@@ -108,6 +109,7 @@ def measure(options: argparse.Namespace) -> int:
         Path(options.output + ".json").write_text(json.dumps(results, indent=2) + "\n", "utf-8")
         Path(options.output + ".html").write_text(page.render(results), "utf-8")
         print(f"Wrote {options.output}.json and {options.output}.html")
+        print(advice.text(results))
     return 1 if results["error"] else 0
 
 

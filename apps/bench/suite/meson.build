@@ -1,6 +1,6 @@
 # `coronet-bench suite`. The copies in the build directory let it run without an installation.
-foreach name : ['baseline', 'host_agent', 'inventory', 'main', 'page', 'plot', 'remote', 'stages',
-  'stalls', 'steps']
+foreach name : ['advice', 'baseline', 'host_agent', 'inventory', 'main', 'page', 'plot', 'remote',
+  'stages', 'stalls', 'steps']
   configure_file(input: name + '.py', output: name + '.py', copy: true, install_dir: suite_dir)
 endforeach
 

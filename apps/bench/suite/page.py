@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The suite's results as one HTML page, which loads nothing and has no script."""
 
+import re
 from collections.abc import Callable, Iterable
 from html import escape
 from itertools import cycle
 
+import advice
 import plot
 from baseline import Row
 from stages import STAGES
@@ -104,6 +106,12 @@ def comparison(baseline: Row) -> str:
             + (facts_table([("", "baseline", "this run"), *rows]) if rows else ""))
 
 
+def advice_section(results: Row) -> str:
+    body = "".join(f"<p>{'<br>'.join(map(escape, sentences))}</p>\n"
+                   for sentences in advice.paragraphs(results))
+    return f"<h2>{advice.HEADING}</h2>\n" + re.sub("`([^`<]*)`", r"<code>\1</code>", body)
+
+
 def panel(lines: dict[str, list[float | None]]) -> plot.Panel:
     colours = cycle(("blue", "orange", "green", "purple", "grey"))
     return {plot.Series(title, next(colours)): values for title, values in lines.items()}
@@ -174,4 +182,4 @@ def render(results: Row) -> str:
         if rows := results[key]:
             parts += [f"<h2>{heading}</h2><p>{method}</p>", draw(rows, setup) if draw else "",
                       table(rows), stage_table(rows)]
-    return "\n".join(parts) + "\n</html>\n"
+    return "\n".join([*parts, advice_section(results)]) + "\n</html>\n"

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from functools import partial
 
+import advice
 import stages
 from baseline import Row
 from inventory import is_corosync
@@ -84,7 +85,8 @@ class Suite:
             "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "error": None,
             "duration_s": options.duration, "api": options.api, "spin": options.spin, "hosts": {},
             "rates": options.rates, "sizes": options.sizes, "dir": options.dir, "baseline": None,
-            "latency": [], "round_trip": [], "throughput": [], "beside_flood": [], "durable": []}
+            "latency": [], "round_trip": [], "throughput": [], "beside_flood": [], "durable": [],
+            "advice": [], "not_checked": {}}
 
     def plan(self) -> list[tuple[str, str, Callable[[], Row]]]:
         """Each step's key in the results, its title and its function."""
@@ -127,6 +129,16 @@ class Suite:
             for key, (then, now) in self.results["baseline"]["differences"].items():
                 print(f"{key} is {now}, and {then} in the baseline")
 
+    def ask_doctors(self) -> None:
+        """Before the steps, so that a run that fails has the advice too."""
+        answers = {name: {"not_checked": "it runs Corosync" if is_corosync(host) else
+                          "its Coronet is too old to advise"}
+                   for name, host in self.results["hosts"].items()}
+        answers |= self.hosts.ask({name: ["doctor", self.options.timeout]
+                                   for name, host in self.results["hosts"].items()
+                                   if host.get("can_advise") and not is_corosync(host)})
+        self.results |= advice.merge(answers)
+
     def stalls(self) -> Row:
         """Of each host, since the last call."""
         return self.hosts.ask(dict.fromkeys(self.current, ["stalls"]))
@@ -138,6 +150,7 @@ class Suite:
 
     def run(self) -> None:
         self.prepare()
+        self.ask_doctors()
         plan = self.plan()
         for number, (key, title, step) in enumerate(plan, 1):
             print(f"[{number:2}/{len(plan)}] {title:<32}", end="", flush=True)

@@ -5,7 +5,7 @@
 #include "apps/coronet/args.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
-#include "apps/coronet/doctor/doctor_card.h"
+#include "apps/coronet/doctor/doctor_demands.h"
 #include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_links.h"
 #include "apps/coronet/doctor/doctor_patience.h"
@@ -15,44 +15,13 @@
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
-#include "dataplane/transport/dpdk/eal_args.h"
 #include "rings/base/descriptor.h"
-#include "rings/process/hugepage_room.h"
 #include "rings/process/privileges.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-/** Hugepages for frames at the standard MTU: a fixed part, and 4 KiB per frame of the window. */
-#define FIXED_MIB             16u
-#define WINDOW_FRAMES_PER_MIB 256u
-
-static void fill_dpdk(
-	const struct cn_conf *c, struct cn_doctor_patient *p, char names[CN_DOCTOR_CORES][40])
-{
-	for (uint32_t i = 0; i < CN_CONF_PORTS && i < CN_DOCTOR_CORES; i++) {
-		const struct cn_conf_port *port = &c->dpdk.port[i];
-		struct cn_doctor_core *core = &p->core[p->n_cores];
-		if (!port->configured) {
-			continue;
-		}
-		p->n_cores++;
-		core->cpu = port->poll_core;
-		core->spins = port->idle != CN_CONF_BLOCK;
-		core->devargs = port->device;
-		core->device = cn_doctor_card_address(port->device, names[i]) ? names[i] : NULL;
-	}
-	p->dpdk_memory_mib = c->dpdk.memory_mib;
-	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
-		p->hugepages_mib = c->dpdk.memory_mib;
-		p->hugepages_required = c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
-		if (c->dpdk.eal != NULL && c->dpdk.eal->needs_files) {
-			p->dpdk_page_sizes = cn_hugepage_room_sizes(c->dpdk.eal->huge_dir);
-		}
-	}
-}
 
 /** Asks the kernel, since root in a container lacks the capability too. */
 static enum cn_doctor_sockets probe_sockets(void)
@@ -90,24 +59,16 @@ static int examine(const struct cn_conf *c)
 		rdma = cn_doctor_rdma_of(c);
 		p.rdma = &rdma;
 	}
-	if (c->totem.transport == CN_CONF_DPDK) {
-		fill_dpdk(c, &p, names);
-	} else {
-		p.core[p.n_cores++] = (struct cn_doctor_core){
-			.cpu = c->totem.poll_core, .spins = c->totem.idle != CN_CONF_BLOCK};
+	cn_doctor_demands(c, &p, names);
+	if (c->totem.transport != CN_CONF_DPDK) {
 		p.sockets = p.rdma != NULL ? CN_DOCTOR_SOCKETS_NONE : probe_sockets();
 		fill_addresses(c, &p);
-	}
-	if (c->ipc.hugepages == CN_CONF_HUGEPAGES_YES) {
-		p.hugepages_mib += FIXED_MIB + c->totem.window_frames / WINDOW_FRAMES_PER_MIB;
-		p.hugepages_required = true;
 	}
 	cn_doctor_process_probe(&p);
 	return cn_doctor_examine(&p, stdout) == 0 ? CN_CMD_OK : CN_CMD_FAILED;
 }
 
-/** Says why a file could not be read. Warnings stand in no one's way. */
-static void say_why(const struct cn_conf_diags *d, int err)
+void cn_cmd_doctor_say_why(const struct cn_conf_diags *d, int err)
 {
 	bool said = false;
 
@@ -161,7 +122,7 @@ static int run(const char *path, uint32_t nodeid)
 		conf_ok &= cn_doctor_stall(&l.conf, "", stdout) == 0;
 		status = examine(&l.conf) == CN_CMD_OK && conf_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
-		say_why(&l.diags, err);
+		cn_cmd_doctor_say_why(&l.diags, err);
 	}
 	cn_conf_loaded_fini(&l);
 	return status;

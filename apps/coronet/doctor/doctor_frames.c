@@ -17,13 +17,6 @@
 /** A route with this MTU stays within the host. */
 #define LOOPBACK_MTU 65535u
 
-/** The least MTUs over all links [bytes]. */
-struct mtus {
-	uint32_t paths;   /**< 0: one is not known */
-	uint32_t ports;   /**< dpdk.port.mtu; UINT32_MAX without DPDK */
-	uint32_t headers; /**< of IP and UDP; the longest */
-};
-
 /** @return 0 if the kernel has no route between these addresses */
 static uint32_t route_mtu(union cn_conf_sockaddr from, const union cn_conf_sockaddr *to)
 {
@@ -41,7 +34,7 @@ static uint32_t route_mtu(union cn_conf_sockaddr from, const union cn_conf_socka
 	return mtu;
 }
 
-static void add_link(const struct cn_conf *c, unsigned link, struct mtus *m)
+static void add_link(const struct cn_conf *c, unsigned link, struct cn_doctor_mtus *m)
 {
 	const union cn_conf_sockaddr *local = &c->nodes[c->local].ring[link].sa;
 
@@ -68,11 +61,9 @@ static void add_link(const struct cn_conf *c, unsigned link, struct mtus *m)
 	}
 }
 
-uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
+struct cn_doctor_mtus cn_doctor_frames_mtus(const struct cn_conf *c)
 {
-	struct mtus m = {.paths = UINT32_MAX, .ports = UINT32_MAX};
-	struct cn_doctor x = {.out = out};
-	uint32_t frames;
+	struct cn_doctor_mtus m = {.paths = UINT32_MAX, .ports = UINT32_MAX};
 
 	for (unsigned link = 0; link < CN_CONF_LINKS; link++) {
 		if (c->nodes[c->local].ring[link].sa.sa.sa_family != AF_UNSPEC) {
@@ -82,12 +73,20 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 	if (cn_conf_is_knet(c) && c->knet.mtu != 0) {
 		m.paths = CN_MIN(m.paths, c->knet.mtu);
 	}
+	m.frames = CN_MIN(m.ports, c->totem.netmtu != 0 ? c->totem.netmtu + m.headers : USUAL_MTU);
+	m.lacks_jumbo = m.paths != 0 && m.paths <= USUAL_MTU + SLACK;
 	/* RDMA follows its ports unless totem.netmtu is written. */
-	if (c->totem.transport == CN_CONF_RDMA || m.paths >= LOOPBACK_MTU) {
-		return 0;
-	}
-	frames = CN_MIN(m.ports, c->totem.netmtu != 0 ? c->totem.netmtu + m.headers : USUAL_MTU);
-	if (m.paths <= frames + SLACK) {
+	m.has_room = c->totem.transport != CN_CONF_RDMA && m.paths < LOOPBACK_MTU &&
+		     m.paths > m.frames + SLACK;
+	return m;
+}
+
+uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
+{
+	const struct cn_doctor_mtus m = cn_doctor_frames_mtus(c);
+	struct cn_doctor x = {.out = out};
+
+	if (!m.has_room) {
 		return 0;
 	}
 	if (m.ports != UINT32_MAX && m.ports < m.paths) {
@@ -95,17 +94,17 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
 			"do too, long messages gain from `dpdk.port.mtu: %u` and "
 			"`totem.netmtu: %u` on all nodes",
-			frames, m.paths, m.paths, m.paths - m.headers);
+			m.frames, m.paths, m.paths, m.paths - m.headers);
 	} else if (m.ports != UINT32_MAX && c->totem.netmtu == 0) {
 		cn_doctor_say(&x, false,
 			"frames: made for an MTU of %u, although dpdk.port.mtu is %u: set "
 			"`totem.netmtu: %u` on all nodes",
-			frames, m.ports, m.paths - m.headers);
+			m.frames, m.ports, m.paths - m.headers);
 	} else {
 		cn_doctor_note(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
 			"do too, long messages gain from `totem.netmtu: %u` on all nodes",
-			frames, m.paths, m.paths - m.headers);
+			m.frames, m.paths, m.paths - m.headers);
 	}
 	return x.n_fix;
 }

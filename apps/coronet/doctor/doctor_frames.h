@@ -9,6 +9,19 @@
 
 #include <stdio.h>
 
+/** The least MTUs over all links [bytes]. */
+struct cn_doctor_mtus {
+	uint32_t paths;   /**< 0: one is not known */
+	uint32_t ports;   /**< dpdk.port.mtu; UINT32_MAX without DPDK */
+	uint32_t headers; /**< of IP and UDP; the longest */
+	uint32_t frames;  /**< the MTU for which frames are made */
+	bool has_room;    /**< every path takes longer frames than those */
+	bool lacks_jumbo; /**< some path takes no jumbo frames */
+};
+
+/** @return what this host's routes and ports take. @role any */
+struct cn_doctor_mtus cn_doctor_frames_mtus(const struct cn_conf *c);
+
 /**
  * Prints the settings for longer frames, if every path takes them as far as this host can tell.
  * That is advice, unless a setting for them is written and has no effect.

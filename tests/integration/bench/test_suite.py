@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -93,11 +94,11 @@ class Lab:
 
 
 @contextlib.contextmanager
-def lab_of(args, kind=netns.Coronet, nodes=NODES):
+def lab_of(args, kind=netns.Coronet, nodes=NODES, **options):
     if not os.path.exists(SSHD) or Path("/proc/self/uid_map").read_text().split()[2] == "1":
         raise NotRun("needs openssh-server, and root for its privilege separation")
     daemon = kind() if kind is netns.Corosync else kind.of_build(args.build)
-    with netns.Cluster(dict.fromkeys(nodes, daemon)) as cluster:
+    with netns.Cluster(dict.fromkeys(nodes, daemon), **options) as cluster:
         yield Lab(cluster, args.build)
 
 
@@ -153,11 +154,68 @@ def on_corosync(args):
         lab.ends(lab.start(*BRIEF, "--api=native"), 1, "n1: Corosync has no native API")
         lab.ends(lab.start(*BRIEF), 0, r"(?s)Corosync 3\S+, udpu, veth.*\[ 6/6\]")
         expect("totem.token" in lab.results()[0]["hosts"]["n2"]["settings"], "no settings")
+        expect_equal("not checked", lab.results()[0]["not_checked"],
+                     dict.fromkeys(["n1", "n2"], "it runs Corosync"))
         lab.cluster.stop(2)
         lab.cluster.nodes[2].kind = netns.Coronet.of_build(args.build)
         lab.cluster.start(2)
         lab.cluster.wait_ring([1, 2])
-        lab.ends(lab.start(*BRIEF), 0, r"(?s)n2: node 2, Coronet.*\[ 6/6\]")
+        lab.ends(lab.start(*BRIEF), 0, r"(?s)n2: node 2, Coronet.*\[ 6/6\].*"
+                 r"Jumbo frames on n2: .*Not checked: n1 \(it runs Corosync\)\.\n$")
+
+
+def advice_of_hosts(args):
+    """Node 1 lacks all five things. Node 2 is pinned, and has AES-GCM and jumbo frames."""
+    if os.cpu_count() < 2:
+        raise NotRun("a host with one CPU is not advised to poll")
+    with lab_of(args, nodes=[1, 2], transport=netns.Knet(crypto="openssl"), mtu=9000,
+                extra="ipc {\nhugepages: no\n}\n") as lab:
+        cluster, conf = lab.cluster, Path(lab.cluster.nodes[2].conf)
+        cluster.stop(2)
+        tuned = f"totem {{\npoll_core: {max(os.sched_getaffinity(0))}\nnetmtu: 8972\n"
+        cluster.set_conf(2, conf.read_text().replace("totem {\n", tuned)
+                         + "coronet {\ncrypto_gcm: yes\n}\n")
+        cluster.start(2)
+        cluster.wait_ring([1, 2])
+        lab.ends(lab.start(*BRIEF, "--no-durable"), 0,
+                 r"(?s)Wrote .*faster:\n  Polling on n1, n2: .*`totem.idle: spin`.*Price: a whole "
+                 r"CPU.*Jumbo frames on n1: .*`totem.netmtu: 8972`.*longer frames\.\n$")
+        results, page = lab.results()
+        expect_equal("advice", [(row["kind"], row["hosts"]) for row in results["advice"]],
+                     [("polling", ["n1", "n2"]), ("pinning", ["n1"]), ("gcm", ["n1"]),
+                      ("hugepages", ["n1", "n2"]), ("jumbo_frames", ["n1"])])
+        expect_equal("not checked", results["not_checked"], {})
+        expect("<code>coronet.crypto_gcm: yes</code>" in page.rpartition("<h2>")[2], page)
+        doctor = [f"{args.build}/apps/coronet/coronet", "doctor", "--speed"]
+        expect_equal("doctor's lines", re.findall(r"(?m)^note (\w+): .*Setting: .*Price: ",
+                                                  cluster.run(2, doctor).stdout),
+                     ["polling", "hugepages"])
+        cluster.set_conf(2, conf.read_text().replace("crypto_gcm: yes", "crypto_gcm: no"))
+        lab.ends(lab.start(*BRIEF, "--no-durable"), 0,
+                 r"(?s)AES-GCM on n1: .*Not checked: n2 .*has\s+changed")
+
+
+def doctor_misbehaves(args):
+    """The hosts run a copy of the suite, beside a `coronet` whose doctor hangs or fails."""
+    with lab_of(args, nodes=[1, 2]) as lab:
+        copy = lab.dir / "copy/apps/bench"
+        shutil.copytree(Path(lab.bench).with_name("suite"), copy / "suite")
+        shutil.copy(lab.bench, copy)
+        (copy / "coronet").write_text(f"""#!/bin/sh
+case $1.$(hostname) in
+doctor.node1) exec sleep 86399 ;;
+doctor.node2) echo out of order >&2; exit 2 ;;
+esac
+exec {args.build}/apps/coronet/coronet "$@"
+""")
+        (copy / "coronet").chmod(0o755)
+        libraries = lab.cluster.nodes[1].kind.libdir
+        lab.ends(lab.start(*BRIEF, "--no-durable", "--timeout=8",
+                           f"--remote=LD_LIBRARY_PATH={libraries} {copy}/coronet-bench"), 0,
+                 r"faster:\n  Not checked: n1 \(.*no answer within 8 s\)\.\n"
+                 r"  Not checked: n2 \(out of order\)\.\n$")
+        expect("Not checked: n2" in lab.results()[1], "the page lacks the unchecked host")
+        expect(not processes("^sleep 86399"), "the doctor that hung is left")
 
 
 def daemon_stands_still(args):
@@ -255,6 +313,7 @@ def main():
         ("a whole run", whole_run), ("on DPDK", on_dpdk), ("on af_xdp", on_af_xdp),
         ("one host, and a baseline", one_host_and_baseline), ("on Corosync", on_corosync),
         ("a daemon stands still", daemon_stands_still), ("a host stands still", host_stands_still),
+        ("advice", advice_of_hosts), ("a doctor hangs or fails", doctor_misbehaves),
         ("refusals", refusals), ("the suite is ended", suite_ends), ("a daemon dies", daemon_dies),
         ("a host is cut off", host_is_cut_off)])
 

@@ -20,9 +20,13 @@ test('apps_fold', executable('test_fold', 'test_fold.c', coronet_pages, coronet_
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_coronet_args, dep_ipc_proto,
     dep_dpdk_net, dep_preflight, dep_xdp_interface]), suite: 'unit')
-test('apps_doctor_stall', executable('test_doctor_stall', 'test_doctor_stall.c', coronet_doctor,
-  dependencies: [dep_unit, dep_ipc_proto, dep_dpdk_net, dep_preflight, dep_xdp_interface,
-    dep_coronet_args, dep_config, dep_fake_host]), suite: 'unit')
+foreach name : ['doctor_speed', 'doctor_stall']
+  test('apps_' + name, executable('test_' + name, 'test_' + name + '.c', coronet_doctor,
+    dependencies: [dep_unit, dep_ipc_proto, dep_dpdk_net, dep_preflight, dep_xdp_interface,
+      dep_coronet_args, dep_config, dep_fake_host]), suite: 'unit')
+endforeach
+test('apps_suite_advice', find_program('python3'), args: ['-B', files('test_suite_advice.py')],
+  suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')
 mirror_wrap = []

@@ -18,6 +18,7 @@ EMULATOR = shlex.split(os.environ.get("MESON_EXE_WRAPPER", ""))
 TYPOS = (
     "conf chekc", "conf check --node", "conf check -n one", "conf check a surplus", "conf doc all",
     "conf diff a b surplus", "conf show --jsno", "conf show a surplus", "doctor -n one",
+    "doctor --speed --jsno", "doctor --speed surplus",
     "dpdk prots", "dpdk ports --json surplus", "dpdk stats eth0", "dpdk capture --duraton",
     "dpdk capture --duration", "dpdk capture -c many", "dpdk capture out.pcap", "enable --root",
     "disable --root relative", "engines all", "groups --json surplus", "init --name", "members all",

@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The advice of `coronet-bench suite`, from doctors and hosts that are fakes."""
+import argparse
+import pathlib
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "apps/bench/suite"))
+
+import advice
+import page
+from steps import Suite
+
+CURRENT = {"version": "Coronet 1.0.0", "can_advise": True}
+
+
+class Hosts:
+    def __init__(self, answers):
+        self.answers = answers
+
+    def ask(self, requests):
+        return {name: self.answers[name] for name in requests}
+
+
+def results_of(hosts, answers):
+    suite = Suite(Hosts(answers), argparse.Namespace(
+        hosts=list(hosts), **dict.fromkeys(("duration", "api", "spin", "rates", "sizes", "dir",
+                                            "timeout"))))
+    suite.results["hosts"] = hosts
+    suite.ask_doctors()
+    return suite.results
+
+
+def finding(kind, setting="`a: <b>`"):
+    return {"kind": kind, "seen": "seen", "setting": setting, "price": "price"}
+
+
+class Advice(unittest.TestCase):
+    def test_tuned_cluster_gets_no_advice(self):
+        results = results_of(dict.fromkeys("ab", CURRENT), dict.fromkeys("ab", {"advice": []}))
+        self.assertEqual(advice.paragraphs(results), [["Nothing was found missing on a, b."]])
+
+    def test_older_release_is_neither_asked_nor_called_tuned(self):
+        results = results_of({"a": {"version": "Coronet 0.8.0"}, "b": CURRENT},
+                             {"b": {"advice": []}})
+        self.assertEqual(advice.paragraphs(results),
+                         [["Nothing was found missing on b."],
+                          ["Not checked: a (its Coronet is too old to advise)."]])
+
+    def test_only_equal_findings_are_merged(self):
+        results = results_of(dict.fromkeys("ab", CURRENT), {
+            "a": {"advice": [finding("future"), finding("gcm"), finding("hugepages")]},
+            "b": {"advice": [finding("polling"), finding("gcm"), finding("hugepages", "more")]}})
+        self.assertEqual([(row["kind"], "".join(row["hosts"])) for row in results["advice"]],
+                         [("polling", "b"), ("gcm", "ab"), ("hugepages", "a"), ("hugepages", "b"),
+                          ("future", "a")])
+        self.assertIn("<code>a: &lt;b&gt;</code>", page.advice_section(results))
+
+    def test_doctor_without_a_readable_answer_is_no_check(self):
+        for script, cause in (("kill -9 $$", "status -9"), ("echo ok", "cannot be read"),
+                              ("echo []", "cannot be read"), (r"printf '\377'", "cannot be read"),
+                              ("""echo '{"advice": [{}]}'""", "cannot be read")):
+            with subprocess.Popen(["sh", "-c", script], text=True, stdout=subprocess.PIPE,
+                                  stderr=subprocess.PIPE) as doctor:
+                self.assertIn(cause, advice.of_doctor(doctor, 60)["not_checked"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -158,7 +158,12 @@ int cn_cmd_rdma(int argc, char **argv);
  */
 int cn_cmd_doctor(int argc, char **argv);
 
-/** `coronet doctor --speed`; without that option, cn_cmd_doctor(). @role any */
+/**
+ * `coronet doctor --speed`; without that option, cn_cmd_doctor(). Parameters as above.
+ *
+ * @return enum cn_cmd_status: advice is no failure
+ * @role control
+ */
 int cn_cmd_doctor_speed(int argc, char **argv);
 
 struct cn_conf_diags;

@@ -253,7 +253,7 @@ def on_dpdk(args):
         raise NotRun("the DPDK transport is not built")
     with lab_of(args, netns.CoronetDpdk, [1]) as lab:
         lab.ends(lab.start(*BRIEF, "--api=cpg", "--no-durable"), 0,
-                 "dpdk, net_af_packet0,iface=eth0, normal pages")
+                 "(?s)dpdk, net_af_packet0,iface=eth0, normal pages.*`dpdk.hugepages: auto`")
 
 
 def on_af_xdp(args):

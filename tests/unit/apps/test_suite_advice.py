@@ -9,9 +9,9 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "apps/bench/suite"))
 
-import advice
-import page
-from steps import Suite
+import advice  # noqa: E402
+import page  # noqa: E402
+from steps import Suite  # noqa: E402
 
 CURRENT = {"version": "Coronet 1.0.0", "can_advise": True}
 

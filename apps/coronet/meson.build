@@ -6,8 +6,9 @@ coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/do
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
   'doctor/doctor_large.c', 'doctor/doctor_latency.c', 'doctor/doctor_links.c',
   'doctor/doctor_frames.c', 'doctor/doctor_patience.c', 'doctor/doctor_rdma.c',
-  'doctor/doctor_demands.c', 'doctor/doctor_speed.c', 'doctor/doctor_arp.c', 'doctor/doctor_stall.c',
-  'doctor/doctor_process.c', 'doctor/doctor_realtime.c', 'doctor/doctor_xdp.c')
+  'doctor/doctor_demands.c', 'doctor/doctor_speed.c', 'doctor/doctor_arp.c',
+  'doctor/doctor_stall.c', 'doctor/doctor_process.c', 'doctor/doctor_realtime.c',
+  'doctor/doctor_xdp.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')
 coronet_rdma_status = files('status/rdma_status.c')

@@ -164,8 +164,10 @@ void cn_rdma_world_poll(uint32_t host, enum cn_rdma_world_deed deed, uint32_t to
 		(void)bed_send(host + 1, to + 1, one_in(4) || w->jumbo ? 5000 : 70,
 			(uint8_t)(FRAME_VALUE + host));
 		break;
+	case CN_RDMA_WORLD_SEND_SHORT:
 	case CN_RDMA_WORLD_SEND_LONG:
-		(void)bed_send(host + 1, CN_TO_ALL, 3900, (uint8_t)(FRAME_VALUE + host));
+		(void)bed_send(host + 1, CN_TO_ALL, deed == CN_RDMA_WORLD_SEND_LONG ? 3900 : 70,
+			(uint8_t)(FRAME_VALUE + host));
 		break;
 	case CN_RDMA_WORLD_SEND_DIRECT:
 		send_direct(host, to);

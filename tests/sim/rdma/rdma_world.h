@@ -19,7 +19,8 @@ enum cn_rdma_world_thread { CN_RDMA_WORLD_MANAGER, CN_RDMA_WORLD_POLL, CN_RDMA_W
 enum cn_rdma_world_deed {
 	CN_RDMA_WORLD_RECEIVE,
 	CN_RDMA_WORLD_SEND,
-	CN_RDMA_WORLD_SEND_LONG, /**< a frame to all that fills most of a jumbo datagram */
+	CN_RDMA_WORLD_SEND_SHORT, /**< a frame to all */
+	CN_RDMA_WORLD_SEND_LONG,  /**< a frame to all that fills most of a jumbo datagram */
 	CN_RDMA_WORLD_SEND_DIRECT,
 	CN_RDMA_WORLD_SEND_WORD, /**< any word of the bulk handshake, out of turn */
 	CN_RDMA_WORLD_RELOAD     /**< takes the host's `listed` */

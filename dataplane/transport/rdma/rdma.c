@@ -258,7 +258,7 @@ static void doubt_group(struct cn_transport *t)
 static enum cn_link_state rdma_check(struct cn_transport *t, bool rebuild)
 {
 	(void)rebuild; /* connections are looked after all the time */
-	cn_rdma_mtu_check(t);
+	cn_rdma_mtu_check(t, false);
 	doubt_group(t);
 	return t->up ? CN_LINK_UP : t->failed ? CN_LINK_FAILED : CN_LINK_DOWN;
 }

@@ -451,7 +451,7 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		cn_rdma_ah_retire(t, n->p, n->ah);
 		break;
 	case CN_RDMA_NOTE_CHECK_MTU:
-		cn_rdma_mtu_check(t);
+		cn_rdma_mtu_check(t, true);
 		break;
 	default:
 		cn_assert(false); /* the others go the other way */

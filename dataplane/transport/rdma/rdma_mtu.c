@@ -22,10 +22,8 @@ static bool can_search(const struct cn_rdma_link *l)
 
 static void begin(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (l->search.step == CN_RDMA_SEARCH_IDLE) {
-		cn_mtu_search_begin(&l->search.lengths, l->path_mtu - t->overhead);
-		l->search.step = CN_RDMA_SEARCH_TO_BEGIN;
-	}
+	cn_mtu_search_begin(&l->search.lengths, l->path_mtu - t->overhead);
+	l->search.step = CN_RDMA_SEARCH_TO_BEGIN;
 	t->untold = true;
 }
 
@@ -58,10 +56,11 @@ void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l)
 	}
 }
 
-void cn_rdma_mtu_check(struct cn_transport *t)
+void cn_rdma_mtu_check(struct cn_transport *t, bool restart)
 {
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
-		if (p->link != NULL && can_search(p->link)) {
+		if (p->link != NULL && can_search(p->link) &&
+			(restart || p->link->search.step == CN_RDMA_SEARCH_IDLE)) {
 			begin(t, p->link);
 		}
 	}

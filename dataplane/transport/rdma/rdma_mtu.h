@@ -3,7 +3,7 @@
  * Searches the MTU of the path to a peer, which a switch may make smaller than both ports'.
  *
  * A round is a long probe (rdma_probe.h) and a question on the connection, whose answer names the
- * longest probe that has arrived. The connection loses no word, so a search needs no timer. It
+ * longest probe that has arrived. The card repeats both words, so a round needs no timer. A search
  * runs on each new connection, every CN_RDMA_MTU_INTERVAL, and while the ring misses frames.
  *
  * A connection's path MTU cannot change, and a packet that is too long would end it. So until the
@@ -31,8 +31,14 @@ static inline uint32_t cn_rdma_mtu_headers(const struct cn_transport *t)
 /** A connection has become its peer's: sets `piece`, and begins a search. @role data */
 void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l);
 
-/** Searches each path again, unless its search runs. @role data */
-void cn_rdma_mtu_check(struct cn_transport *t);
+/**
+ * Searches each path again.
+ *
+ * @param restart also where a search runs: it waits for ever if a sealed word was refused or
+ * dropped
+ * @role data
+ */
+void cn_rdma_mtu_check(struct cn_transport *t, bool restart);
 
 /** Sends what the searches in both directions owe a connected peer, if it can. @role data */
 void cn_rdma_mtu_send(struct cn_transport *t, struct cn_rdma_peer *p);

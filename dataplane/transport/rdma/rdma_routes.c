@@ -19,7 +19,7 @@
 #define AVOIDED_MAX CN_MS(100)
 /** A path that has failed beside a working one is held down for pong_count ping intervals. */
 #define TIMING .ping_interval_ns = CN_MS(200), .ping_timeout_ns = CN_SEC(1), .pong_count = 10
-/** On a link that has lost nothing lately, one in so many pings has a numbered probe. */
+/** On a link that is up and has lost nothing lately, one in so many pings has a numbered probe. */
 #define PINGS_A_PROBE 8U
 /** Each rail's group is probed so often, and a peer is unheard after so many in a row are lost. */
 #define GROUP_INTERVAL CN_SEC(2)
@@ -80,6 +80,13 @@ void cn_rdma_routes_rebuild(struct cn_rdma_dual *d)
 }
 
 /* Probes. */
+
+/** Late retries may fail a lossy link so often that rare probes would never show a gap. */
+static bool is_probe_due(const struct cn_knet_link *state, uint16_t ping)
+{
+	return state->pongs != 0 &&
+	       (!state->up || state->loss.penalty != 0 || ping % PINGS_A_PROBE == 0);
+}
 
 static void probe_loss(struct cn_transport *t, struct cn_rdma_path *p)
 {
@@ -208,8 +215,7 @@ static void review_path(struct cn_transport *t, struct cn_rdma_route *r, cn_ns n
 	cn_knet_linkstate_on_due(&r->links, &settings, rail, now);
 	if (l->takes_pings) {
 		p->sent_at[++p->number % CN_RDMA_PINGS] = now;
-		if (l->takes_probes && state->pongs != 0 &&
-			(state->loss.penalty != 0 || p->number % PINGS_A_PROBE == 0)) {
+		if (l->takes_probes && is_probe_due(state, p->number)) {
 			probe_loss(t, p);
 		}
 		send_word(t, l, CN_RDMA_WORD_PING | p->number, &p->pings);

@@ -243,20 +243,6 @@ static void check_width(uint32_t from, uint32_t to, uint32_t serial)
 	}
 }
 
-/** A connection whose address handle the device has refused cannot send probes. */
-static void renew_handles(void)
-{
-	for (uint32_t i = 0; i < w->n_hosts * w->n_hosts; i++) {
-		const struct cn_rdma_link *l = link_of(i / w->n_hosts, i % w->n_hosts);
-
-		if (l != NULL && l->ah == NULL) {
-			w->settled = false;
-			fabric_fail_qp(fabric_find_qp(l->qpn), IBV_WC_RETRY_EXC_ERR);
-			settle();
-		}
-	}
-}
-
 /** The checks of U1 have asked for multicasts, and all have fallen back since none came. */
 static void return_to_group(void)
 {
@@ -272,7 +258,6 @@ static void change_width(void)
 {
 	uint32_t serial[CN_RDMA_WORLD_HOSTS * CN_RDMA_WORLD_HOSTS] = {0};
 
-	renew_handles();
 	return_to_group();
 	for (uint32_t i = 0; i < w->n_hosts * w->n_hosts; i++) {
 		const struct cn_rdma_link *l = link_of(i / w->n_hosts, i % w->n_hosts);

@@ -311,7 +311,7 @@ static void play_narrow(uint32_t link, uint32_t host)
 
 	fabric.narrow[link * FABRIC_SECOND + host] = 1024 + below(3000);
 	for (uint32_t i = 0; i < RING_NODES; i++) {
-		cn_rdma_mtu_check(bed[i].rail[link]);
+		cn_rdma_mtu_check(bed[i].rail[link], false);
 	}
 	cn_dual_world_idle(CN_MS(200));
 	cn_dual_world_send_long();

@@ -48,7 +48,7 @@ static void form(void)
 
 static void search(void)
 {
-	cn_rdma_mtu_check(bed[0].t);
+	cn_rdma_mtu_check(bed[0].t, false);
 	bed_turn(100);
 }
 

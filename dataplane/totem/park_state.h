@@ -20,6 +20,13 @@ struct cn_park_peer {
 	uint32_t stamp; /**< its clock in the last packet that we got from it */
 	uint32_t aru;   /**< it has all frames up to here */
 	bool wants;     /**< it has asked for the token */
+
+	/* Whether the frames that it asks for were lost; see cn_park_repair_review(). */
+	bool reorders;       /**< the last ones were only late */
+	uint32_t n_repaired; /**< our retransmissions since then */
+	uint32_t repaired;   /**< the first of those frames */
+	cn_ns repaired_at;   /**< when we retransmitted it */
+	cn_ns least_rtt;     /**< of its acknowledgements; CN_NEVER: none has come */
 };
 
 /** A round: we ask all members to acknowledge, and it is complete when they have. */

@@ -342,20 +342,22 @@ static bool is_path_probe(const struct cn_frame *f)
  * The failure detector's probes must fail on a narrow path, or frames would stay too long for the
  * group, and they must not end the connection. So they go as datagrams, unless totem.netmtu asks
  * for longer frames than a datagram holds. Then only those that are known to fail are dropped.
+ *
+ * @return false: it is to take the connection
  */
-static CN_NOINLINE void send_path_probe(
+static CN_NOINLINE bool divert_path_probe(
 	struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
 	uint32_t len = datagram_len(t, o->frame);
 
 	if (p->narrow != 0 && len > p->narrow) {
-		return;
+		return true;
 	}
-	if (p->ah != NULL && CN_MAX(len, t->conf.netmtu + t->overhead) <= t->datagram) {
-		(void)send_datagram(t, o, p->ah, p->ud_qpn, RDMA_UDP_QKEY); /* or it is repeated */
-	} else {
-		send_connected(t, o, p->link);
+	if (p->ah == NULL || CN_MAX(len, t->conf.netmtu + t->overhead) > t->datagram) {
+		return false;
 	}
+	(void)send_datagram(t, o, p->ah, p->ud_qpn, RDMA_UDP_QKEY); /* or it is repeated */
+	return true;
 }
 
 /** @return false: not enough room for it now */
@@ -363,9 +365,7 @@ static bool send_to(struct cn_transport *t, struct outgoing *o, struct cn_rdma_p
 {
 	o->form = cn_rdma_auth_form(t, p);
 	if (p->link != NULL) {
-		if (is_path_probe(o->frame) && p->takes_probes) {
-			send_path_probe(t, o, p);
-		} else {
+		if (!is_path_probe(o->frame) || !p->takes_probes || !divert_path_probe(t, o, p)) {
 			send_connected(t, o, p->link);
 		}
 		return true;

@@ -16,6 +16,8 @@
 /** Bytes of the IP and UDP headers. */
 #define HEADERS_IPV4 28u
 #define HEADERS_IPV6 48u
+/** Bytes that RoCE adds to those in a datagram, with its checksum. */
+#define HEADERS_ROCE 28u
 
 /** A member is reported as silent after five of the longest heartbeat intervals. */
 #define SILENT_AFTER CN_MS(1500)
@@ -358,6 +360,7 @@ void cn_matrix_collect(struct cn_matrix_history *h, const struct cn_snapshot *sn
 	if (snap->n == 0) {
 		return;
 	}
+	headers += conf->totem.transport == CN_CONF_RDMA ? HEADERS_ROCE : 0;
 	follow_nodes(h, snap);
 	collect_words(conf, s);
 	s->n_peers = snap->n;

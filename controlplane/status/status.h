@@ -225,6 +225,8 @@ struct cn_status {
 	uint32_t congestion_window; /**< [frames] */
 	uint32_t congestion_limit;  /**< enum cn_window_limit */
 	uint32_t is_long_path;      /**< congestion control leaves the window fixed */
+
+	struct cn_status_fallback fallback[CN_STATUS_LINKS];
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

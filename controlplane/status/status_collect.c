@@ -277,6 +277,43 @@ static void collect_knet_links(const struct cn_status_source *src, struct cn_sta
 	}
 }
 
+static uint64_t rdma_value(const struct cn_status_source *src, unsigned link, const char *key)
+{
+	char name[CN_STATS_NAME_MAX];
+
+	(void)snprintf(name, sizeof name, "rdma.%s%s", link == 0 ? "" : "link1.", key);
+	return cn_stats_page_value(src->counters, name, 0);
+}
+
+/** @return how many members a link reaches. A connection outlasts the failure of its path. */
+static uint32_t count_reached(const struct cn_status *s, unsigned link)
+{
+	uint32_t n_reached = 0;
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		n_reached += n->id != s->node_id && n->link[link].state == CN_STATUS_LINK_UP;
+	}
+	return n_reached;
+}
+
+static void collect_fallback(struct cn_status_source *src, unsigned link, struct cn_status *s)
+{
+	struct cn_fallback_history *h = &src->fallback[link];
+	uint64_t n_fallbacks = rdma_value(src, link, "group_fallbacks");
+	uint64_t n_connected = rdma_value(src, link, "connected");
+	uint32_t n = (uint32_t)CN_MIN(n_fallbacks, count_reached(s, link));
+
+	/* The short fallbacks of nodes that start one after the other must not add up. */
+	if (n == 0 || h->since == 0 || n_connected != h->n_connected) {
+		h->since = n != 0 ? s->written_ns : 0;
+		h->n_connected = n_connected;
+	} else if (s->written_ns >= h->since + CN_STATUS_FALLBACK_LASTING) {
+		s->fallback[link] = (struct cn_status_fallback){.n_nodes = n,
+			.is_joined = rdma_value(src, link, "group") != 0,
+			.is_ethernet = rdma_value(src, link, "ethernet") != 0};
+	}
+}
+
 static void collect_write_errors(const struct cn_status_source *src, struct cn_status *s)
 {
 	struct cn_file_fault faults[CN_STATUS_WRITE_ERRORS_CAP];
@@ -307,7 +344,7 @@ static void collect_file(const struct cn_status_source *src, struct cn_status *s
 	}
 }
 
-void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret)
+void cn_status_collect(struct cn_status_source *src, cn_ns now, struct cn_status *ret)
 {
 	cn_status_init(ret);
 	ret->written_ns = now;
@@ -335,6 +372,9 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_engines(src, ret);
 	collect_nodes(src, ret); /* last, as only its strings can exceed the capacity */
 	collect_knet_links(src, ret);
+	for (unsigned link = 0; link < CN_ARRAY_LEN(src->fallback); link++) {
+		collect_fallback(src, link, ret);
+	}
 }
 
 bool cn_status_collect_is_failure(const struct cn_status_source *src)
@@ -427,8 +467,7 @@ void cn_status_collect_ring(struct cn_status_source *src, const struct cn_instal
 bool cn_status_collect_link_up(const struct cn_status_source *src, unsigned link)
 {
 	if (src->conf->totem.transport == CN_CONF_RDMA && src->conf->link[1].has_addresses) {
-		return cn_stats_page_value(src->counters,
-			       link == 0 ? "rdma.link_up" : "rdma.link1.link_up", 0) != 0;
+		return rdma_value(src, link, "link_up") != 0;
 	}
 	return link_flag(src, link, "link_up", src->link_up);
 }

@@ -17,6 +17,18 @@
 #include "dataplane/totem/ring.h"
 #include "dataplane/transport/links.h"
 
+/**
+ * A fallback from RDMA's multicast counts after so long. Each connection begins with one, and after
+ * an outage only the next probe of the group ends it.
+ */
+#define CN_STATUS_FALLBACK_LASTING CN_SEC(5)
+
+/** How long an RDMA link has been in fallback. */
+struct cn_fallback_history {
+	cn_ns since;          /**< 0: it is not */
+	uint64_t n_connected; /**< nodes at that time */
+};
+
 /** What the status is made from. The control loop keeps it current; only `links` may be NULL. */
 struct cn_status_source {
 	const struct cn_conf *conf;
@@ -60,10 +72,12 @@ struct cn_status_source {
 
 	uint64_t hugepage_bytes;  /**< in clients' queues */
 	uint64_t hugepage_budget; /**< the limit of that [bytes] */
+
+	struct cn_fallback_history fallback[2]; /**< of RDMA's links; kept by cn_status_collect() */
 };
 
 /** Writes the whole status as of now. @role control */
-void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret);
+void cn_status_collect(struct cn_status_source *src, cn_ns now, struct cn_status *ret);
 
 /**
  * @return true if the detector has given the present ring up for a failure: a member has died or

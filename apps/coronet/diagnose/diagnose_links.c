@@ -122,18 +122,42 @@ static void check_mtu(const struct cn_status *s, uint32_t link, struct cn_findin
 {
 	struct cn_status_ids narrow = {0};
 	uint16_t mtu = UINT16_MAX;
+	bool is_knet = false;
 
 	for (uint32_t i = 0; i < s->n_nodes; i++) {
 		if ((s->narrow_links[i] >> link & 1) != 0) {
 			narrow.id[narrow.n++] = s->node[i].id;
 			mtu = CN_MIN(mtu, s->knet[i][link].mtu);
+			is_knet = s->knet[i][link].port != 0;
 		}
 	}
 	if (narrow.n != 0) {
 		cn_findings_add(f, "mtu",
 			"The MTU of link %u to %s is only %u bytes, so packets are shorter: raise "
-			"it on the interfaces and switch ports there, or set totem.knet_mtu.",
-			link, cn_status_text_nodes(&narrow).text, mtu);
+			"it on the interfaces and switch ports there%s.",
+			link, cn_status_text_nodes(&narrow).text, mtu,
+			is_knet ? ", or set totem.knet_mtu" : "");
+	}
+}
+
+static void check_multicast(const struct cn_status *s, uint32_t link, struct cn_findings *f)
+{
+	const struct cn_status_fallback *b = &s->fallback[link];
+	const char *remedy =
+		b->is_ethernet
+			? "the switches' IGMP snooping and querier"
+			: "that each port has the rate and MTU of the subnet manager's group";
+
+	if (b->n_nodes != 0 && b->is_joined) {
+		cn_findings_add(f, "link",
+			"Multicast on link %u does not reach %u of the nodes, so data goes to them "
+			"by connection: check %s, or set rdma.data to rc on all nodes.",
+			link, b->n_nodes, remedy);
+	} else if (b->n_nodes != 0) {
+		cn_findings_add(f, "link",
+			"This node cannot join the multicast group of link %u, so data goes by "
+			"connection: check %s, or set rdma.data to rc on all nodes.",
+			link, remedy);
 	}
 }
 
@@ -157,6 +181,7 @@ void cn_diagnose_links(const struct cn_status *s, struct cn_findings *f)
 			check_down(s, link, f);
 			check_loss(s, link, f);
 			check_mtu(s, link, f);
+			check_multicast(s, link, f);
 		}
 	}
 }

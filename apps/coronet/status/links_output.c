@@ -52,11 +52,16 @@ static void print_link(
 	} else {
 		(void)fprintf(out, "link: %u to node %u", link, n->id);
 	}
-	(void)fprintf(out, " at %s: %s%s\n", cn_status_str(s, n->link[link].address),
+	(void)fprintf(out, " at %s: %s%s", cn_status_str(s, n->link[link].address),
 		cn_status_text_link(s, n, link),
 		describe_knet_link(
 			cn_status_knet_link(s, n, link), &s->knet_loss[n - s->node][link])
 			.text);
+	if (n->id == s->node_id && s->fallback[link].n_nodes != 0) {
+		(void)fprintf(out, ", multicast does not reach %u of the nodes",
+			s->fallback[link].n_nodes);
+	}
+	(void)fputc('\n', out);
 }
 
 /** @param l NULL: without knet */

@@ -116,6 +116,49 @@ static void diagnose__knet_link_down__named_for_members_only(void **state)
 	assert_int_equal(diagnose(), 1); /* that it is missing */
 }
 
+static void diagnose__narrow_link__knet_mtu_is_advised_for_knet_only(void **state)
+{
+#define NARROW                                                                                 \
+	"The MTU of link 1 to node 2 is only 1500 bytes, so packets are shorter: raise it on " \
+	"the interfaces and switch ports there"
+	struct cn_status_knet_link link = {.enabled = 1, .connected = 1, .mtu = 1500};
+
+	(void)state;
+	s.knet[1][1] = link;
+	s.narrow_links[1] = 1u << 1;
+	expect_only("mtu", NARROW ".");
+	link.port = 5406;
+	s.knet[1][1] = link;
+	s.narrow_links[1] = 1u << 1;
+	expect_only("mtu", NARROW ", or set totem.knet_mtu.");
+}
+
+static void diagnose__lossy_rdma_link__named(void **state)
+{
+	(void)state;
+	s.node[0].link[1].state = CN_STATUS_LINK_UP;
+	s.knet[1][0] = s.knet[1][1] = (struct cn_status_knet_link){.enabled = 1, .connected = 1};
+	s.knet_loss[1][0] = (struct cn_status_knet_loss){.percent = 10, .is_lossy = 1};
+	expect_only("loss",
+		"Link 0 loses packets between node 1 and node 2: 10 % of the last pings. Check the "
+		"link's interface, cable and switch port at both nodes.");
+}
+
+static void diagnose__rdma_multicast_fails__link_cause_and_remedy(void **state)
+{
+	(void)state;
+	s.fallback[1] = (struct cn_status_fallback){.n_nodes = 1, .is_joined = 1, .is_ethernet = 1};
+	expect_only("link",
+		"Multicast on link 1 does not reach 1 of the nodes, so data goes to them by "
+		"connection: check the switches' IGMP snooping and querier, or set rdma.data to rc "
+		"on all nodes.");
+	s.fallback[0].n_nodes = 1;
+	expect_only("link",
+		"This node cannot join the multicast group of link 0, so data goes by connection: "
+		"check that each port has the rate and MTU of the subnet manager's group, or set "
+		"rdma.data to rc on all nodes.");
+}
+
 static void diagnose__link_to_stalling_node_down__named_if_another_answers(void **state)
 {
 	(void)state;
@@ -262,6 +305,9 @@ int main(void)
 		CASE(diagnose__empty_status__not_healthy),
 		CASE(is_current__by_age__until_stale),
 		CASE(diagnose__knet_link_down__named_for_members_only),
+		CASE(diagnose__narrow_link__knet_mtu_is_advised_for_knet_only),
+		CASE(diagnose__lossy_rdma_link__named),
+		CASE(diagnose__rdma_multicast_fails__link_cause_and_remedy),
 		CASE(diagnose__link_to_stalling_node_down__named_if_another_answers),
 		CASE(diagnose__key_wrong_or_lagging__names_the_node),
 		CASE(diagnose__ring_faults__one_finding_each),

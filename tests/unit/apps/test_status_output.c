@@ -280,11 +280,21 @@ static void metrics__with_and_without_votes__gauges(void **state)
 		"status.votes=2 status.expected_votes=5 status.quorum_votes=3 ");
 }
 
+static void text__rdma_multicast_fails__at_the_local_link(void **state)
+{
+	(void)state;
+	s.fallback[0].n_nodes = 1;
+	assert_non_null(strstr(text(),
+		"link: 0 of this node at 10.0.0.1: up, multicast does not reach 1 of the nodes\n"
+		"link: 0 to node 2 at 10.0.0.2: in the ring\n"));
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup(f, setup_healthy)
 	const struct CMUnitTest tests[] = {
 		CASE(text__everything__the_lines_of_0_1_0),
+		CASE(text__rdma_multicast_fails__at_the_local_link),
 		CASE(json__everything__the_keys_of_0_1_0),
 		CASE(json__everything__typed_keys),
 		CASE(text_and_json__slow_readers__named),

@@ -341,6 +341,101 @@ static void collect_ring__more_changes_than_fit__the_newest_are_remembered(void 
 	assert_int_equal(h->formation.sum_ns, n * CN_MS(3));
 }
 
+/** A counter that may exist already. */
+static void change_counter(const char *counter, uint64_t value)
+{
+	for (uint32_t i = 0; i < counters.n; i++) {
+		if (strcmp(counters.stat[i].name, counter) == 0) {
+			cn_stats_page_set(&counters, i, &value, 1);
+			return;
+		}
+	}
+	set_counter(counter, value);
+}
+
+/** Two RDMA links that are up, and a standby whose multicast does not reach the other node. */
+static void use_standby_without_multicast(void)
+{
+	conf.totem.transport = CN_CONF_RDMA;
+	conf.link[1].has_addresses = true;
+	nodes[0].ring[1].text = nodes[1].ring[1].text = address;
+	set_counter("rdma.link_up", 1);
+	set_counter("rdma.link1.link_up", 1);
+	set_counter("rdma.link1.ethernet", 1);
+	set_counter("rdma.link1.group", 1);
+	set_counter("rdma.link1.connected", 1);
+	set_counter("rdma.link1.group_fallbacks", 1);
+}
+
+/** @return the standby's fallbacks in a status that is written so much later than the last */
+static uint32_t fallbacks_after(cn_ns time)
+{
+	cn_status_collect(&src, s.written_ns + time, &s);
+	assert_int_equal(s.fallback[0].n_nodes, 0);
+	return s.fallback[1].n_nodes;
+}
+
+static void collect__rdma_fallback__only_while_it_lasts(void **state)
+{
+	(void)state;
+	use_standby_without_multicast();
+	assert_int_equal(collect()->fallback[1].n_nodes, 0);
+	assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING - 1), 0);
+	assert_int_equal(fallbacks_after(1), 1);
+	assert_true(s.fallback[1].is_joined && s.fallback[1].is_ethernet);
+	change_counter("rdma.link1.group_fallbacks", 0);
+	assert_int_equal(fallbacks_after(1), 0);
+	change_counter("rdma.link1.group_fallbacks", 1);
+	assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING), 0);
+}
+
+static void collect__rdma_fallback_while_nodes_connect__none(void **state)
+{
+	(void)state;
+	use_standby_without_multicast();
+	collect();
+	for (uint32_t n = 2; n < 5; n++) {
+		change_counter("rdma.link1.connected", n);
+		assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING - 1), 0);
+	}
+}
+
+static void collect__rdma_data_by_connections__no_fallback(void **state)
+{
+	(void)state;
+	use_standby_without_multicast();
+	change_counter("rdma.link1.group", 0);
+	change_counter("rdma.link1.group_fallbacks", 0);
+	collect();
+	assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING), 0);
+}
+
+static void collect__rdma_fallback_on_a_link_that_is_down__none(void **state)
+{
+	static struct cn_links_report links = {.n = 1, .row = {{.node = 2, .link = 1}}};
+
+	(void)state;
+	use_standby_without_multicast();
+	src.links = &links;
+	collect();
+	assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING), 0);
+	src.links = NULL;
+	change_counter("rdma.link1.link_up", 0);
+	collect();
+	assert_int_equal(fallbacks_after(CN_STATUS_FALLBACK_LASTING), 0);
+}
+
+static void collect__narrow_rdma_path__mtu_with_the_headers_of_roce(void **state)
+{
+	(void)state;
+	conf.totem.transport = CN_CONF_RDMA;
+	sound_cluster(2, 1);
+	says(1, 2)->mtu = 1444;
+	assert_int_equal(collect()->path[2].mtu, 1500);
+	conf.link[0].bind.sa.sa_family = AF_INET6;
+	assert_int_equal(collect()->path[2].mtu, 1520);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -351,6 +446,11 @@ int main(void)
 		CASE(collect__quorum__only_once_the_provider_has_decided),
 		CASE(collect__interface_down__own_link_down_and_peer_missing),
 		CASE(collect__second_port_fails__only_its_links),
+		CASE(collect__rdma_fallback__only_while_it_lasts),
+		CASE(collect__rdma_fallback_while_nodes_connect__none),
+		CASE(collect__rdma_data_by_connections__no_fallback),
+		CASE(collect__rdma_fallback_on_a_link_that_is_down__none),
+		CASE(collect__narrow_rdma_path__mtu_with_the_headers_of_roce),
 		CASE(collect__faults__only_current_ones),
 		CASE(collect_ring__several_causes__the_first_with_who_came_and_went),
 		CASE(is_failure__by_what_ended_the_ring__not_a_stop_or_a_join),

@@ -27,6 +27,7 @@ import time
 import durable_book
 import guest
 import rdma_class
+import rdma_fabric
 import rdma_hot
 import rdma_links
 import rdma_streams
@@ -530,6 +531,7 @@ def main():
             + rdma_streams.parts(g, args) + rdma_hot.parts(g, args) + rdma_links.parts(g, args)
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full]
+            + rdma_fabric.parts(g, args)
             + [(f"local faults, {patience}", lambda p=patience: local_faults(g, args.build, p))
                for patience in ("short", "corosync")[:1 + args.full]])
         vmtest.parts(g, args, [("late driver", lambda: late_driver(g, args.build))]

@@ -24,6 +24,7 @@ if dep_verbs.found()
     'rdma_page.c',
     'rdma_port.c',
     'rdma_probe.c',
+    'rdma_prober.c',
     'rdma_qp.c',
     'rdma_repair.c',
     'rdma_report.c',

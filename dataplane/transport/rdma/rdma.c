@@ -258,7 +258,7 @@ static void doubt_group(struct cn_transport *t)
 static enum cn_link_state rdma_check(struct cn_transport *t, bool rebuild)
 {
 	(void)rebuild; /* connections are looked after all the time */
-	cn_rdma_mtu_check(t, false);
+	cn_rdma_mtu_check(t, CN_TO_ALL);
 	doubt_group(t);
 	return t->up ? CN_LINK_UP : t->failed ? CN_LINK_FAILED : CN_LINK_DOWN;
 }
@@ -348,6 +348,7 @@ static const struct cn_transport_ops ops = {
 	.discard = rdma_discard,
 	.check = rdma_check,
 	.lost = rdma_lost,
+	.path_check = cn_rdma_mtu_check,
 	.wait_fds = rdma_wait_fds,
 	.wait_arm = rdma_wait_arm,
 	.stats = rdma_stats,

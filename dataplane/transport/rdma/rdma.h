@@ -42,9 +42,6 @@
 /** Longest token that can be held back [bytes]. */
 #define CN_RDMA_TOKEN_MAX 1024u
 
-/** The largest MTU that a port can have [bytes]. */
-#define CN_RDMA_MTU_MAX 4096u
-
 /** A slot for an address handle. */
 struct cn_rdma_ah {
 	struct ibv_ah_attr attr;
@@ -101,12 +98,14 @@ struct cn_rdma_port {
 	struct ibv_srq *bulk_srq;
 	const char *bulk_lack; /**< why it offers no bulk connections, for the log; NULL: it does */
 	struct ibv_qp *ud;     /**< NULL: iWARP */
-	uint32_t ud_qpn;       /**< its number; without one, a number that no queue pair has */
-	uint32_t window;       /**< conf.window, or as much as the device's queues hold [frames] */
-	uint32_t rx_capacity;  /**< as in struct cn_transport_caps */
-	uint32_t srq_depth;    /**< of the shared receive queue, or else of the datagrams' own */
-	uint32_t rq_depth;     /**< of a connection's own receive queue; 0: shared */
-	uint32_t rq_buffers;   /**< for all of those together */
+	struct ibv_qp *probe_qp; /**< see rdma_prober.h; NULL: not open */
+	struct ibv_cq *probe_cq;
+	uint32_t ud_qpn;      /**< its number; without one, a number that no queue pair has */
+	uint32_t window;      /**< conf.window, or as much as the device's queues hold [frames] */
+	uint32_t rx_capacity; /**< as in struct cn_transport_caps */
+	uint32_t srq_depth;   /**< of the shared receive queue, or else of the datagrams' own */
+	uint32_t rq_depth;    /**< of a connection's own receive queue; 0: shared */
+	uint32_t rq_buffers;  /**< for all of those together */
 	uint32_t sq_depth;
 	uint32_t ud_depth;
 	uint32_t cq_depth;
@@ -225,11 +224,11 @@ struct cn_transport {
 	uint32_t suspect[CN_NODES_MAX];
 	struct cn_loop loop;
 	struct cn_rdma_token token;
-	uint8_t probe_bytes[CN_RDMA_MTU_MAX]; /**< a link probe; only its header is written */
-	struct cn_keyring *keys;              /**< never NULL */
-	struct cn_keyring keys_seen;          /**< as of the last review; only compared */
-	uint32_t overhead;                    /**< of a sealed message then [bytes] */
-	bool auth_required;                   /**< it accepted only sealed messages then; atomic */
+	uint32_t probing; /**< serial of the connection whose long probe the manager has; or 0 */
+	struct cn_keyring *keys;     /**< never NULL */
+	struct cn_keyring keys_seen; /**< as of the last review; only compared */
+	uint32_t overhead;           /**< of a sealed message then [bytes] */
+	bool auth_required;          /**< it accepted only sealed messages then; atomic */
 	struct cn_rdma_sealer sealer;
 	char device[IBV_SYSFS_NAME_MAX]; /**< its name at the start */
 	uint32_t stats_at;               /**< place of the first counter on the statistics page */

@@ -15,6 +15,7 @@
 #include "dataplane/transport/rdma/rdma_nodes.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
+#include "dataplane/transport/rdma/rdma_prober.h"
 #include "dataplane/transport/rdma/rdma_qp.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
@@ -531,6 +532,9 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	case CN_RDMA_NOTE_ERROR:
 	case CN_RDMA_NOTE_BULK_ERROR:
 		cn_rdma_qp_report(m, &n);
+		break;
+	case CN_RDMA_NOTE_PROBE:
+		cn_rdma_prober_send(m, &n);
 		break;
 	case CN_RDMA_NOTE_NARROW:
 		cn_rdma_mtu_report(m, &n);

@@ -262,6 +262,13 @@ static enum cn_link_state dual_check(struct cn_transport *t, bool rebuild)
 	return cn_rdma_ops->check(d->rail[1], rebuild) == CN_LINK_UP ? CN_LINK_UP : first;
 }
 
+static void dual_path_check(struct cn_transport *t, uint32_t node)
+{
+	for (uint32_t i = 0; i < CN_RDMA_RAILS; i++) {
+		cn_rdma_ops->path_check(cn_rdma_dual_of(t)->rail[i], node);
+	}
+}
+
 static bool is_connected(struct cn_transport *rail, uint32_t node)
 {
 	const struct cn_rdma_peer *p = cn_rdma_link_peer(rail, node);
@@ -381,6 +388,7 @@ const struct cn_transport_ops cn_rdma_dual_ops = {
 	.discard = dual_discard,
 	.check = dual_check,
 	.lost = dual_lost,
+	.path_check = dual_path_check,
 	.wait_fds = dual_wait_fds,
 	.wait_arm = dual_wait_arm,
 	.wait_max = dual_wait_max,

@@ -61,7 +61,7 @@ void cn_rdma_link_settle(struct cn_transport *t)
 		if (t->peer[i].known) {
 			t->datagram = CN_MIN(t->datagram, t->peer[i].mtu);
 			t->all_bulk = t->all_bulk && t->peer[i].takes_bulk;
-			t->narrowest = CN_MIN(t->narrowest, cn_rdma_mtu_of(t, &t->peer[i]));
+			t->narrowest = CN_MIN(t->narrowest, cn_rdma_mtu_safe(t, &t->peer[i]));
 			t->all_probes = t->all_probes && t->peer[i].takes_probes;
 		}
 	}
@@ -112,6 +112,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 	}
 	if (used) {
 		p->link = NULL;
+		cn_rdma_link_settle(t);
 		cn_rdma_routes_on_change(t);
 	}
 	if (l->bulk.link != NULL && cn_rdma_states_poll(l->bulk.link, CN_RDMA_LIFE_END)) {
@@ -451,7 +452,10 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		cn_rdma_ah_retire(t, n->p, n->ah);
 		break;
 	case CN_RDMA_NOTE_CHECK_MTU:
-		cn_rdma_mtu_check(t, true);
+		cn_rdma_mtu_restart(t);
+		break;
+	case CN_RDMA_NOTE_PROBED:
+		cn_rdma_mtu_take_probed(t, n->p);
 		break;
 	default:
 		cn_assert(false); /* the others go the other way */

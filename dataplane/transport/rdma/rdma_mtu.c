@@ -5,90 +5,172 @@
 #include "dataplane/transport/rdma/rdma_mtu.h"
 
 #include "dataplane/transport/rdma/rdma_dual.h"
-#include "dataplane/transport/rdma/rdma_hello.h"
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
+#include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_probe.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 
+#include <string.h>
+
 /** Pieces cannot be shorter, so a connection whose packets are no longer is not searched. */
 #define PIECE_MIN CN_RDMA_HELLO_ELEM_MIN
+/** The largest MTU that a port can have [bytes]. */
+#define MTU_MAX 4096u
 
-static bool can_search(const struct cn_rdma_link *l)
+/** @return the longest probe, when it is sealed [bytes] */
+static uint32_t longest_on(const struct cn_transport *t, const struct cn_rdma_link *l)
 {
-	return l->takes_probes && l->path_mtu > PIECE_MIN;
+	return CN_MIN(l->path_mtu, CN_MIN(l->elem, t->mem->elem_size));
+}
+
+static bool can_search(const struct cn_transport *t, const struct cn_rdma_link *l)
+{
+	return l != NULL && l->takes_probes && longest_on(t, l) > PIECE_MIN;
 }
 
 static void begin(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	cn_mtu_search_begin(&l->search.lengths, l->path_mtu - t->overhead);
+	cn_mtu_search_begin(&l->search.lengths, longest_on(t, l) - t->overhead);
 	l->search.step = CN_RDMA_SEARCH_TO_BEGIN;
 	t->untold = true;
 }
 
-/** @param narrow as in struct cn_rdma_peer */
-static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narrow)
+static void report_change(struct cn_transport *t, const struct cn_rdma_peer *p)
 {
-	p->link->piece =
-		narrow != 0 ? CN_MIN(CN_MAX(narrow, PIECE_MIN), p->link->elem) : p->link->elem;
-	if (narrow == p->narrow) {
-		return;
-	}
-	p->narrow = narrow;
-	cn_rdma_link_settle(t);
 	cn_rdma_note_put(&t->to_cm, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_NARROW,
 					    .a = p->node,
-					    .b = narrow,
+					    .b = p->narrow,
 					    .c = p->link->path_mtu});
 	if (t->dual != NULL) {
 		t->dual->changed = true;
 	}
 }
 
+/** @param narrow as in struct cn_rdma_peer */
+static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narrow)
+{
+	struct cn_rdma_link *l = p->link;
+	uint32_t before = cn_rdma_mtu_of(t, p);
+
+	l->piece = narrow != 0 ? CN_MIN(CN_MAX(narrow, PIECE_MIN), l->elem) : l->elem;
+	l->search.is_first = false;
+	if (narrow != p->narrow) {
+		p->narrow = narrow;
+		report_change(t, p);
+	}
+	cn_rdma_link_settle(t);
+	/* A datagram that has become too long may block its queue; see rdma_prober.h. */
+	if (cn_rdma_mtu_of(t, p) < before && cn_rdma_sq_pending(&t->ud, l->search.queued)) {
+		cn_rdma_sq_fail(t, &t->ud);
+	}
+}
+
 void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (can_search(l)) {
+	if (can_search(t, l)) {
 		l->piece = PIECE_MIN;
+		l->search.is_first = true;
+		cn_rdma_link_settle(t);
 		begin(t, l);
 	} else {
 		apply(t, cn_rdma_link_peer(t, l->node), 0);
 	}
 }
 
-void cn_rdma_mtu_check(struct cn_transport *t, bool restart)
+void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node)
 {
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
-		if (p->link != NULL && can_search(p->link) &&
-			(restart || p->link->search.step == CN_RDMA_SEARCH_IDLE)) {
+		if ((node == CN_TO_ALL || node == p->node) && can_search(t, p->link) &&
+			p->link->search.step == CN_RDMA_SEARCH_IDLE) {
 			begin(t, p->link);
 		}
 	}
+}
+
+void cn_rdma_mtu_restart(struct cn_transport *t)
+{
+	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
+		if (can_search(t, p->link)) {
+			begin(t, p->link);
+		}
+	}
+}
+
+/** Writes a probe of len bytes into a buffer, and seals it. @return its length on the wire */
+static uint32_t write_probe(struct cn_transport *t, uint32_t to, uint32_t len, uint8_t *dst)
+{
+	uint8_t plain[MTU_MAX] = {0};
+	struct cn_frame f = {.data = plain, .len = len, .total = len};
+	struct cn_rdma_header h = {
+		.content = CN_RDMA_FRAME, .stream = CN_RDMA_STREAM_CONTROL, .to = to};
+
+	cn_assert(len <= sizeof plain);
+	cn_rdma_probe_write(
+		t->conf.me, (struct cn_rdma_probe){.purpose = CN_RDMA_PROBE_MTU}, plain);
+	if (t->keys->send == NULL) {
+		memcpy(dst, plain, len);
+		return len;
+	}
+	len = cn_rdma_seal_into(t, &f, h, CN_RDMA_CONFIGURED, dst);
+	cn_rdma_seal_finish(t);
+	return len;
+}
+
+/** Hands the next probe to the manager. One that cannot be sent counts as lost. */
+static void send_probe(struct cn_transport *t, const struct cn_rdma_peer *p)
+{
+	struct cn_rdma_search *s = &p->link->search;
+	/* A key may have come since the search began. */
+	bool fits = s->lengths.len + cn_rdma_seal_overhead(t->keys) <= longest_on(t, p->link);
+	struct cn_rdma_buf *b = fits && p->ah != NULL ? cn_rdma_mem_take(t->mem) : NULL;
+
+	s->step = b != NULL ? CN_RDMA_SEARCH_PROBING : CN_RDMA_SEARCH_TO_ASK;
+	if (b != NULL) {
+		t->probing = p->link->sq.serial;
+		t->rdma.tx_probes++;
+		cn_rdma_note_put(&t->to_cm,
+			&(struct cn_rdma_note){.kind = CN_RDMA_NOTE_PROBE,
+				.a = write_probe(t, p->node, s->lengths.len, b->frame.buf),
+				.b = p->ud_qpn,
+				.p = b,
+				.ah = p->ah});
+	}
+}
+
+void cn_rdma_mtu_take_probed(struct cn_transport *t, struct cn_rdma_buf *b)
+{
+	struct cn_rdma_link *l = cn_rdma_link_by_serial(t, t->probing);
+
+	if (l != NULL && l->search.step == CN_RDMA_SEARCH_PROBING) {
+		l->search.step = CN_RDMA_SEARCH_TO_ASK;
+	}
+	cn_rdma_mem_give(t->mem, b);
+	t->probing = 0;
+	t->untold = true;
 }
 
 void cn_rdma_mtu_send(struct cn_transport *t, struct cn_rdma_peer *p)
 {
 	struct cn_rdma_link *l = p->link;
 	struct cn_rdma_search *s = &l->search;
-	struct cn_rdma_probe probe = {.purpose = CN_RDMA_PROBE_MTU, .len = s->lengths.len};
 
 	if (s->owes_answer) {
 		s->owes_answer = !cn_rdma_tx_word(t, l, CN_RDMA_WORD_ANSWER | s->arrived);
 	}
 	if (s->step == CN_RDMA_SEARCH_TO_BEGIN && cn_rdma_tx_word(t, l, CN_RDMA_WORD_SEARCH)) {
 		s->step = CN_RDMA_SEARCH_BEGUN;
+		s->queued = t->ud.reported;
 	}
-	if (s->step == CN_RDMA_SEARCH_TO_PROBE && cn_rdma_probe_send(t, p, probe)) {
-		s->after = t->ud.head;
-		s->step = CN_RDMA_SEARCH_TO_ASK;
+	if (s->step == CN_RDMA_SEARCH_TO_PROBE && t->probing == 0) {
+		send_probe(t, p);
 	}
-	/* Behind a flood in the datagrams' queue, each probe would miss its question. */
-	if (s->step == CN_RDMA_SEARCH_TO_ASK && !cn_rdma_sq_pending(&t->ud, s->after) &&
-		cn_rdma_tx_word(t, l, CN_RDMA_WORD_ASK)) {
+	if (s->step == CN_RDMA_SEARCH_TO_ASK && cn_rdma_tx_word(t, l, CN_RDMA_WORD_ASK)) {
 		s->step = CN_RDMA_SEARCH_ASKED;
 	}
 	t->untold = t->untold || s->owes_answer || s->step == CN_RDMA_SEARCH_TO_BEGIN ||
-		    s->step == CN_RDMA_SEARCH_TO_PROBE || s->step == CN_RDMA_SEARCH_TO_ASK;
+		    s->step == CN_RDMA_SEARCH_TO_ASK;
 }
 
 /** @return the length on the wire of the longest probe that passes; 0: the path is not narrow */

@@ -2,7 +2,7 @@
 /*
  * Searches the MTU of the path to a peer, which a switch may make smaller than both ports'.
  *
- * A round is a long probe (rdma_probe.h) and a question on the connection, whose answer names the
+ * A round is a long probe (rdma_prober.h) and a question on the connection, whose answer names the
  * longest probe that has arrived. The card repeats both words, so a round needs no timer. A search
  * runs on each new connection, every CN_RDMA_MTU_INTERVAL, and while the ring misses frames.
  *
@@ -12,7 +12,7 @@
 #ifndef CN_RDMA_MTU_H
 #define CN_RDMA_MTU_H
 
-#include "dataplane/transport/rdma/rdma.h"
+#include "dataplane/transport/rdma/rdma_hello.h"
 
 #define CN_RDMA_MTU_INTERVAL CN_SEC(30)
 
@@ -20,6 +20,15 @@
 static inline uint32_t cn_rdma_mtu_of(const struct cn_transport *t, const struct cn_rdma_peer *p)
 {
 	return CN_MIN(p->narrow != 0 ? p->narrow : p->mtu, t->face.mtu);
+}
+
+/** @return the same, but no more than any path carries until the first search ends. @role data */
+static inline uint32_t cn_rdma_mtu_safe(const struct cn_transport *t, const struct cn_rdma_peer *p)
+{
+	uint32_t mtu = cn_rdma_mtu_of(t, p);
+
+	return p->link != NULL && p->link->search.is_first ? CN_MIN(mtu, CN_RDMA_HELLO_ELEM_MIN)
+							   : mtu;
 }
 
 /** @return the IP and RoCE headers and the checksum of a datagram [bytes]. @role any */
@@ -31,14 +40,14 @@ static inline uint32_t cn_rdma_mtu_headers(const struct cn_transport *t)
 /** A connection has become its peer's: sets `piece`, and begins a search. @role data */
 void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l);
 
-/**
- * Searches each path again.
- *
- * @param restart also where a search runs: it waits for ever if a sealed word was refused or
- * dropped
- * @role data
- */
-void cn_rdma_mtu_check(struct cn_transport *t, bool restart);
+/** Searches the path to a node, or to CN_TO_ALL, again, unless its search runs. @role data */
+void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node);
+
+/** Begins all searches anew. One waits for ever if a sealed word of it was dropped. @role data */
+void cn_rdma_mtu_restart(struct cn_transport *t);
+
+/** The manager gives the buffer of a long probe back. @role data */
+void cn_rdma_mtu_take_probed(struct cn_transport *t, struct cn_rdma_buf *b);
 
 /** Sends what the searches in both directions owe a connected peer, if it can. @role data */
 void cn_rdma_mtu_send(struct cn_transport *t, struct cn_rdma_peer *p);

@@ -32,6 +32,8 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_ADDRESS,   /**< node a is reached by address handle p (NULL: not) and b */
 	CN_RDMA_NOTE_RETIRE,    /**< handle ah replaces the one in struct cn_rdma_ah p */
 	CN_RDMA_NOTE_CHECK_MTU, /**< search the MTU of every path again */
+	CN_RDMA_NOTE_PROBED,    /**< the probe in buffer p has left, or never will */
+	CN_RDMA_NOTE_PROBE,     /**< send a bytes of buffer p by handle ah to queue pair b */
 	CN_RDMA_NOTE_NARROW,    /**< the path to node a carries b of c bytes; b = 0: all */
 	CN_RDMA_NOTE_RETIRED,   /**< no datagram uses that one any more */
 	CN_RDMA_NOTE_ERROR, /**< a request for node a (0: datagrams) failed: status b, vendor's c */

@@ -150,6 +150,7 @@ enum cn_rdma_search_step {
 	CN_RDMA_SEARCH_TO_BEGIN,
 	CN_RDMA_SEARCH_BEGUN, /**< the answer will show that the peer accepts our datagrams */
 	CN_RDMA_SEARCH_TO_PROBE,
+	CN_RDMA_SEARCH_PROBING, /**< the manager sends the probe */
 	CN_RDMA_SEARCH_TO_ASK,
 	CN_RDMA_SEARCH_ASKED
 };
@@ -158,9 +159,10 @@ enum cn_rdma_search_step {
 struct cn_rdma_search {
 	enum cn_rdma_search_step step;
 	struct cn_mtu_search lengths;
-	uint32_t after;   /**< position in the datagrams' send queue behind our probe */
 	uint32_t arrived; /**< the longest probe of the peer's search [bytes] */
+	uint32_t queued;  /**< position in the datagrams' send queue when our search began */
 	bool owes_answer;
+	bool is_first; /**< no search of ours has ended on this connection yet */
 };
 
 /** One connection, one incarnation: made and freed by the manager, lent to the poll thread. */

@@ -9,6 +9,7 @@
 #include "dataplane/transport/rdma/rdma_class.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
+#include "dataplane/transport/rdma/rdma_prober.h"
 #include "dataplane/transport/socket.h"
 #include "rings/base/assert.h"
 
@@ -452,22 +453,21 @@ void cn_rdma_port_qp_close(struct cn_rdma_port *p, struct ibv_qp *qp)
 	p->n_qps--;
 }
 
-/** Lets the queue pair for datagrams receive and send. */
-static int start_ud(struct cn_rdma_port *p)
+int cn_rdma_port_start_datagrams(const struct cn_rdma_port *p, struct ibv_qp *qp)
 {
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_INIT,
 		.pkey_index = p->pkey_index,
 		.port_num = p->number,
 		.qkey = RDMA_UDP_QKEY};
 	int rc = p->v->qp_modify(
-		p->ud, &a, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_QKEY);
+		qp, &a, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_QKEY);
 
 	a.qp_state = IBV_QPS_RTR;
 	if (rc == 0) {
-		rc = p->v->qp_modify(p->ud, &a, IBV_QP_STATE);
+		rc = p->v->qp_modify(qp, &a, IBV_QP_STATE);
 	}
 	a.qp_state = IBV_QPS_RTS;
-	return rc != 0 ? rc : p->v->qp_modify(p->ud, &a, IBV_QP_STATE | IBV_QP_SQ_PSN);
+	return rc != 0 ? rc : p->v->qp_modify(qp, &a, IBV_QP_STATE | IBV_QP_SQ_PSN);
 }
 
 int cn_rdma_port_revive(struct cn_rdma_port *p)
@@ -475,7 +475,7 @@ int cn_rdma_port_revive(struct cn_rdma_port *p)
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_RESET};
 	int rc = p->v->qp_modify(p->ud, &a, IBV_QP_STATE);
 
-	return rc != 0 ? -rc : -start_ud(p);
+	return rc != 0 ? -rc : -cn_rdma_port_start_datagrams(p, p->ud);
 }
 
 /**
@@ -512,7 +512,7 @@ int cn_rdma_port_queues(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 	} else if (!p->iwarp) {
 		what = "queue pair for datagrams";
 		p->ud = make_qp(p, p->pd, IBV_QPT_UD, p->srq, p->ud_depth);
-		rc = p->ud != NULL ? start_ud(p) : cn_verbs_error();
+		rc = p->ud != NULL ? cn_rdma_port_start_datagrams(p, p->ud) : cn_verbs_error();
 	}
 	p->ud_qpn = p->ud != NULL ? p->ud->qp_num : UINT32_MAX;
 	if (rc != 0) {
@@ -530,6 +530,7 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 	const struct cn_verbs *v = p->v;
 
 	/* In reverse; what a device fails to close stays open until the process ends. */
+	cn_rdma_prober_close(p);
 	if (p->ud != NULL) {
 		(void)v->qp_close(p->ud);
 		p->ud = NULL;

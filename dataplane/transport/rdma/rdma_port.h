@@ -97,6 +97,9 @@ void cn_rdma_port_qp_close(struct cn_rdma_port *p, struct ibv_qp *qp);
  */
 CN_MUST_CHECK int cn_rdma_port_revive(struct cn_rdma_port *p);
 
+/** Lets a new queue pair for datagrams receive and send. @return 0; errno. @role helper */
+CN_MUST_CHECK int cn_rdma_port_start_datagrams(const struct cn_rdma_port *p, struct ibv_qp *qp);
+
 /**
  * Puts the configured source address, service level and class into an address. Without a configured
  * class it takes the port's default.

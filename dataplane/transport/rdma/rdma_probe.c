@@ -12,31 +12,38 @@
 
 #define TOTEM_VERSION 3u
 #define BODY_AT       28u
-#define PROBE_LEN     32u
 
-bool cn_rdma_probe_send(struct cn_transport *t, struct cn_rdma_peer *p, struct cn_rdma_probe probe)
+void cn_rdma_probe_write(uint32_t from, struct cn_rdma_probe probe, uint8_t *dst)
 {
-	uint32_t len = CN_MAX(probe.len, PROBE_LEN);
-	struct cn_frame f = {
-		.data = t->probe_bytes, .len = len, .total = len, .home = CN_PLANE_CONTROL};
-	struct cn_wr w = cn_wr_init(f.data, BODY_AT);
+	struct cn_wr w = cn_wr_init(dst, BODY_AT);
 
-	cn_assert(len <= sizeof t->probe_bytes);
+	memset(dst, 0, BODY_AT);
 	cn_wr_u16(&w, CN_VITAL_MAGIC);
 	cn_wr_u8(&w, TOTEM_VERSION);
 	cn_wr_u8(&w, CN_WIRE_HOLD_CANCEL);
 	cn_wr_u8(&w, CN_PACKET_LINK_PROBE);
-	cn_wr_u32(&w, t->conf.me);
-	f.data[BODY_AT] = probe.purpose;
-	f.data[BODY_AT + 1] = probe.is_after_group;
-	f.data[BODY_AT + 2] = (uint8_t)(probe.number >> 8);
-	f.data[BODY_AT + 3] = (uint8_t)probe.number;
+	cn_wr_u32(&w, from);
+	dst[BODY_AT] = probe.purpose;
+	dst[BODY_AT + 1] = probe.is_after_group;
+	dst[BODY_AT + 2] = (uint8_t)(probe.number >> 8);
+	dst[BODY_AT + 3] = (uint8_t)probe.number;
+}
+
+bool cn_rdma_probe_send(struct cn_transport *t, struct cn_rdma_peer *p, struct cn_rdma_probe probe)
+{
+	uint8_t bytes[CN_RDMA_PROBE_LEN];
+	struct cn_frame f = {.data = bytes,
+		.len = sizeof bytes,
+		.total = sizeof bytes,
+		.home = CN_PLANE_CONTROL};
+
+	cn_rdma_probe_write(t->conf.me, probe, bytes);
 	return cn_rdma_tx_probe(t, p, &f);
 }
 
 bool cn_rdma_probe_read(struct cn_crypto_buf buf, struct cn_rdma_probe *ret)
 {
-	if (buf.len < PROBE_LEN || cn_packet_classify(buf.data, buf.len) != CN_CLASS_PATH ||
+	if (buf.len < CN_RDMA_PROBE_LEN || cn_packet_classify(buf.data, buf.len) != CN_CLASS_PATH ||
 		buf.data[CN_PACKET_KIND_AT] != CN_PACKET_LINK_PROBE) {
 		return false;
 	}

@@ -22,11 +22,17 @@ struct cn_rdma_probe {
 	uint8_t purpose;     /**< enum cn_rdma_probe_purpose; unknown ones are ignored */
 	bool is_after_group; /**< the group was probed since the previous numbered probe */
 	uint16_t number;
-	uint32_t len; /**< before sealing [bytes]; 0: the shortest */
+	uint32_t len; /**< before sealing [bytes]; only of a probe that was read */
 };
 
+/** Length of a probe without padding [bytes]. */
+#define CN_RDMA_PROBE_LEN 32u
+
+/** Writes a probe into dst[CN_RDMA_PROBE_LEN]. @role any */
+void cn_rdma_probe_write(uint32_t from, struct cn_rdma_probe probe, uint8_t *dst);
+
 /**
- * Sends a probe at once.
+ * Sends a probe without padding, at once.
  *
  * @param p its receiver; NULL: the group, which is joined
  * @return false: the queue is full

@@ -241,9 +241,8 @@ static struct cn_frame *take_datagram(
 		struct cn_rdma_probe probe;
 		bool is_probe = c == CN_CLASS_PATH && cn_rdma_probe_read(buf, &probe);
 
-		/* What may be unicast must not hide that multicast has failed. */
-		if (is_probe ? take_probe(t, p, &probe)
-			     : p->link == NULL || (c != CN_CLASS_DIRECT && c != CN_CLASS_PATH)) {
+		/* What is unicast must not hide that multicast has failed. */
+		if (is_probe ? take_probe(t, p, &probe) : p->link == NULL || c != CN_CLASS_DIRECT) {
 			heard(t, wc, head, p);
 		}
 		if (!is_probe) {

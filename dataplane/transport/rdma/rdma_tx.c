@@ -32,6 +32,9 @@
 
 #include <arpa/inet.h>
 
+/** Covers the header of the failure detector's probe [bytes]. */
+#define PATH_PROBE_HEAD 64u
+
 /** A frame on its way to one node or to all. */
 struct outgoing {
 	struct cn_frame *frame;
@@ -156,10 +159,10 @@ bool cn_rdma_tx_probe(struct cn_transport *t, const struct cn_rdma_peer *p, stru
 
 	if (p == NULL) {
 		sent = send_datagram(t, &o, control_group(t), t->group_qpn, t->group_qkey);
-	} else if (p->ah != NULL && datagram_len(t, f) <= t->face.mtu) {
+	} else if (p->ah != NULL) {
 		sent = send_datagram(t, &o, p->ah, p->ud_qpn, RDMA_UDP_QKEY);
 	}
-	cn_rdma_sq_flush(t); /* the next probe overwrites its bytes */
+	cn_rdma_sq_flush(t); /* its bytes are on the caller's stack */
 	return sent;
 }
 
@@ -331,43 +334,46 @@ void cn_rdma_tx_group(struct cn_transport *t)
 
 /* Frames. */
 
-/** @return true for the failure detector's probe of a path, and for the question behind it */
-static bool is_path_probe(const struct cn_frame *f)
+static bool is_long_path_probe(const struct cn_frame *f)
 {
-	return cn_packet_classify(f->data, f->len) == CN_CLASS_PATH &&
-	       f->data[CN_PACKET_KIND_AT] <= CN_PACKET_PROBE_ASK;
+	return f->len > PATH_PROBE_HEAD && f->data[CN_PACKET_TYPE_AT] == CN_WIRE_HOLD_CANCEL &&
+	       f->data[CN_PACKET_KIND_AT] == CN_PACKET_PROBE;
 }
 
 /**
- * The failure detector's probes must fail on a narrow path, or frames would stay too long for the
- * group, and they must not end the connection. So they go as datagrams, unless totem.netmtu asks
- * for longer frames than a datagram holds. Then only those that are known to fail are dropped.
+ * The failure detector's probes must fail on a narrow path, so that it shortens the frames. But a
+ * packet that is too long would end the connection. So the result of rdma_mtu.h decides: a probe
+ * that would pass is sent without its padding, since its header has the length.
  *
- * @return false: it is to take the connection
+ * @param head room for the frame of the result
+ * @return false: it would not pass
  */
-static CN_NOINLINE bool divert_path_probe(
-	struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
+static CN_NOINLINE bool cut_path_probe(const struct cn_transport *t, const struct outgoing *o,
+	const struct cn_rdma_peer *p, struct cn_frame *head, struct outgoing *ret)
 {
-	uint32_t len = datagram_len(t, o->frame);
-
-	if (p->narrow != 0 && len > p->narrow) {
-		return true;
-	}
-	if (p->ah == NULL || CN_MAX(len, t->conf.netmtu + t->overhead) > t->datagram) {
-		return false;
-	}
-	(void)send_datagram(t, o, p->ah, p->ud_qpn, RDMA_UDP_QKEY); /* or it is repeated */
-	return true;
+	*head = (struct cn_frame){.data = o->frame->data,
+		.len = PATH_PROBE_HEAD,
+		.total = PATH_PROBE_HEAD,
+		.home = CN_PLANE_CONTROL};
+	*ret = (struct outgoing){.frame = head, .to = p->node, .form = o->form};
+	return p->narrow == 0 || datagram_len(t, o->frame) <= p->narrow;
 }
 
 /** @return false: not enough room for it now */
 static bool send_to(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
+	struct cn_frame head;
+	struct outgoing cut;
+
 	o->form = cn_rdma_auth_form(t, p);
-	if (p->link != NULL) {
-		if (!is_path_probe(o->frame) || !p->takes_probes || !divert_path_probe(t, o, p)) {
-			send_connected(t, o, p->link);
+	if (is_long_path_probe(o->frame) && p->takes_probes) {
+		if (!cut_path_probe(t, o, p, &head, &cut)) {
+			return true;
 		}
+		o = &cut;
+	}
+	if (p->link != NULL) {
+		send_connected(t, o, p->link);
 		return true;
 	}
 	if (!p->known || p->ah == NULL || datagram_len(t, o->frame) > cn_rdma_mtu_of(t, p)) {
@@ -548,7 +554,7 @@ static bool leaves_connection(
 	const struct cn_transport *t, const struct cn_frame *f, const struct cn_rdma_peer *p)
 {
 	return p->link != NULL && p->link->direct_ah != NULL && p->in_group && !t->all_bulk &&
-	       datagram_len(t, f) <= cn_rdma_mtu_of(t, p) && cn_vital_is_direct(f);
+	       datagram_len(t, f) <= cn_rdma_mtu_safe(t, p) && cn_vital_is_direct(f);
 }
 
 /** Completions of the last few short sends are not asked for. */

@@ -266,6 +266,7 @@ static void check_buffers(uint32_t host)
 	for (uint32_t link = 0; link < 2 && bed[host].rail[link] != NULL; link++) {
 		const struct fake_srq *shared = (const void *)bed[host].rail[link]->port->srq;
 
+		n += bed[host].rail[link]->probing != 0;
 		n += shared != NULL ? shared->n : fabric_posted(link * FABRIC_SECOND + host);
 	}
 	if (n != m->n) {

@@ -429,6 +429,7 @@ void cn_rdma_world_init(uint64_t seed, bool verbose)
 	bed_conf.data = one_in(2) ? CN_RDMA_DATA_AUTO : CN_RDMA_DATA_RC;
 	w->width_rng = cn_rng_init(seed, 1);
 	w->jumbo = !fabric.iwarp && !fabric.no_hello_flags && cn_rng_below(&w->width_rng, 3) == 0;
+	fabric.repeats_long = seed % 2 == 0;
 	bed_elem = w->jumbo ? 4096 : bed_elem;
 	cn_rdma_world_choose_width();
 	for (uint32_t i = 0; i < w->n_hosts; i++) {

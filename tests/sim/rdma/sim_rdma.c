@@ -18,8 +18,10 @@
  * U7  A new connection on a narrow path does not die of a long frame.
  */
 #include "dataplane/transport/rdma/rdma_bulk.h"
+#include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mtu.h"
+#include "dataplane/transport/rdma/rdma_probe.h"
 #include "tests/sim/rdma/rdma_cover.h"
 #include "tests/sim/rdma/rdma_faults.h"
 #include "tests/sim/rdma/rdma_world.h"
@@ -67,6 +69,18 @@ static bool belong_together(uint32_t a, uint32_t b)
 	       (w->host[b].listed >> a & 1) != 0 && a != w->stranger && b != w->stranger;
 }
 
+/** A fault may have broken a queue pair without an event, which only a send on it reveals. */
+static void send_datagram(uint32_t from, uint32_t to)
+{
+	struct cn_transport *t = bed[from].t;
+
+	if (link_of(from, to) != NULL &&
+		cn_rdma_probe_send(t, cn_rdma_link_peer(t, to + 1),
+			(struct cn_rdma_probe){.purpose = CN_RDMA_PROBE_LOSS})) {
+		cn_rdma_tx_flush(t);
+	}
+}
+
 /** Sends from one host to another. @return the predicate that does not hold for them, or NULL */
 static const char *probe(uint32_t from, uint32_t to)
 {
@@ -99,6 +113,9 @@ static bool probe_all(cn_ns waited)
 {
 	bool well = true;
 
+	for (uint32_t i = 0; w->jumbo && i < w->n_hosts * w->n_hosts; i++) {
+		send_datagram(i / w->n_hosts, i % w->n_hosts);
+	}
 	for (uint32_t host = 0; host < w->n_hosts; host++) {
 		well = well &&
 		       (bed[host].t == NULL || bed_ops->check(bed[host].t, false) == CN_LINK_UP);
@@ -211,7 +228,12 @@ static void check_buffers(uint32_t host)
 {
 	const struct cn_rdma_port *p = bed[host].t->port;
 	uint32_t n = p->mem->n_free + posted_to(host, p->srq);
+	const struct cn_rdma_sq *ud = &bed[host].t->ud;
 
+	/* A datagram that is too long for the switch may never leave the device. */
+	for (uint32_t i = ud->tail; fabric.repeats_long && i != ud->head; i++) {
+		n += ud->held[i & (ud->cap - 1)] != NULL;
+	}
 	if (n != p->mem->n) {
 		cn_check_fail(&w->check, "U3", CN_TRACE_NONE, "node %u has %u of its %u buffers",
 			host + 1, n, p->mem->n);

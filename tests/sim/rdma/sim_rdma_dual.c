@@ -17,6 +17,7 @@
  * Y10 A standby that passes no multicast uses its connections before it is needed, and its group
  *     again once it does.
  */
+#include "dataplane/transport/rdma/rdma_dual.h"
 #include "dataplane/transport/rdma/rdma_mtu.h"
 #include "tests/sim/rdma/dual_world.h"
 #include "tests/sim/seeds.h"
@@ -283,9 +284,34 @@ static uint32_t count_fallbacks(uint32_t link)
 	return n;
 }
 
+/** Earlier outages may have left a penalty, a fallback, or a group that is not joined yet. */
+static bool is_calm(void)
+{
+	bool calm = count_fallbacks(0) + count_fallbacks(1) == 0;
+
+	for (uint32_t i = 0; i < 2 * RING_NODES; i++) {
+		const struct cn_transport *t = bed[i / 2].rail[i % 2];
+
+		calm = calm && (t->group != NULL || !t->port->multicast);
+		for (uint32_t k = 0; k < t->dual->n_routes; k++) {
+			calm = calm && t->dual->route[k].links.link[i % 2].loss.penalty == 0;
+		}
+	}
+	return calm;
+}
+
+static void await_calm(void)
+{
+	for (cn_ns end = bed_now + 2 * RETURN_MAX; w->check.n == 0 && !is_calm();) {
+		cn_dual_world_run(CN_MS(50));
+		if (bed_now > end) {
+			CN_DUAL_WORLD_FAIL("Y7", "the links do not recover from their outages");
+		}
+	}
+}
+
 static void play_sound(void)
 {
-	cn_dual_world_run(GROUP_MAX / 2); /* an earlier outage may have left a fallback */
 	for (cn_ns end = bed_now + GROUP_MAX; bed_now < end && w->check.n == 0;) {
 		cn_dual_world_run(CN_MS(100));
 		for (uint32_t link = 0; link < 2; link++) {
@@ -311,7 +337,7 @@ static void play_narrow(uint32_t link, uint32_t host)
 
 	fabric.narrow[link * FABRIC_SECOND + host] = 1024 + below(3000);
 	for (uint32_t i = 0; i < RING_NODES; i++) {
-		cn_rdma_mtu_check(bed[i].rail[link], false);
+		cn_rdma_mtu_check(bed[i].rail[link], CN_TO_ALL);
 	}
 	cn_dual_world_idle(CN_MS(200));
 	cn_dual_world_send_long();
@@ -341,7 +367,8 @@ static void play_loss(uint32_t host)
 	}
 	n_downs = r.n_downs;
 	cn_dual_world_idle(CN_SEC(2));
-	if (rows_of(at).n_downs != n_downs) {
+	/* Many retries in a row may add up to a ping's timeout, at both ends of a path. */
+	if (rows_of(at).n_downs > n_downs + 2) {
 		CN_DUAL_WORLD_FAIL("Y9", "the lossy link flaps");
 	}
 	fabric.loss[host] = 0;
@@ -380,6 +407,7 @@ static void play_hidden_fault(uint64_t *marks)
 		printf("%8.0f %s\n", (double)bed_now / 1e6, mark_names[fault]);
 	}
 	marks[fault]++;
+	await_calm();
 	if (fault == NARROW) {
 		uint32_t link = below(2);
 

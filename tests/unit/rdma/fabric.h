@@ -60,6 +60,7 @@ struct fabric {
 	bool deaf[FABRIC_HOSTS];      /**< groups are joined, but not forwarded to it */
 	/** Its switch port drops packets with a longer payload [bytes]; 0: none. */
 	uint32_t narrow[FABRIC_HOSTS];
+	bool repeats_long; /**< a device repeats such a datagram for ever, as soft RoCE on a veth */
 	/** Its cable loses so many packets [%]. A connection repeats them after `repeat_ticks`. */
 	uint32_t loss[FABRIC_HOSTS];
 	uint32_t repeat_ticks;

@@ -257,6 +257,10 @@ static void pump(struct fake_qp *q, uint32_t max)
 
 		fabric.last_class = path->grh.traffic_class;
 		fabric.last_level = path->sl;
+		if (q->qp.qp_type == IBV_QPT_UD && fabric.repeats_long &&
+			!passes_switches(q->host, q->host, p->len)) {
+			return;
+		}
 		if (q->qp.qp_type == IBV_QPT_UD) {
 			send_datagram(q, p);
 		} else if (!send_connected(q, p)) {

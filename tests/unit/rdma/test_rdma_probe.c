@@ -43,13 +43,13 @@ static int tear_down(void **state)
 static void form(void)
 {
 	bed_form(2, CN_RDMA_DATA_AUTO);
-	bed_turn(100);
+	bed_turn(200);
 }
 
 static void search(void)
 {
-	cn_rdma_mtu_check(bed[0].t, false);
-	bed_turn(100);
+	cn_rdma_mtu_check(bed[0].t, 2);
+	bed_turn(200);
 }
 
 /** Sends a probe of the failure detector to node 2. @return whether it arrives */
@@ -78,15 +78,17 @@ static bool logs(const char *text)
 	return found;
 }
 
-static void port_narrows__detectors_probe_fails_and_the_connection_stays(void **state)
+static void port_narrows__no_probe_of_the_detector_ends_the_connection(void **state)
 {
 	(void)state;
 	form();
-	assert_true(detector_probe_arrives(4096));
 	fabric.narrow[1] = NARROW;
+	assert_true(detector_probe_arrives(4096));
+	assert_int_equal(fabric.n_too_long, 0);
+	bed_ops->path_check(bed[0].t, 2);
+	bed_turn(200);
 	assert_false(detector_probe_arrives(NARROW + 1));
 	assert_true(detector_probe_arrives(NARROW));
-	assert_int_equal(fabric.n_too_long, 0);
 }
 
 static void netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path(void **state)
@@ -102,7 +104,7 @@ static void netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path
 	assert_true(detector_probe_arrives(NARROW));
 }
 
-static void detectors_probe__does_not_hide_that_multicast_fails(void **state)
+static void probes__do_not_hide_that_multicast_fails(void **state)
 {
 	(void)state;
 	form();
@@ -122,7 +124,7 @@ static void narrow_and_wide_again__the_log_says_both(void **state)
 	assert_true(logs("to node 2 carries 1444 bytes in a packet, although the ports take 4096"));
 	fabric.narrow[1] = 0;
 	assert_int_equal(bed_ops->check(bed[0].t, false), CN_LINK_UP);
-	bed_turn(100);
+	bed_turn(200);
 	assert_true(logs("to node 2 carries full packets again"));
 }
 
@@ -140,19 +142,31 @@ static void no_datagram_passes__the_last_result_stays(void **state)
 	assert_int_equal(bed[0].t->peer[0].link->piece, NARROW);
 }
 
-static void probe_waits_behind_a_flood__its_question_waits_too(void **state)
+static void device_repeats_a_long_datagram__short_ones_pass_after_the_search(void **state)
 {
-	uint64_t before;
-
 	(void)state;
+	fabric.repeats_long = true;
 	form();
-	fabric.datagrams_a_tick = 1;
-	for (uint32_t i = 0; i < 40; i++) {
-		assert_int_equal(bed_send(1, CN_TO_ALL, 100, 1), 1);
-	}
-	before = bed[0].t->rdma.tx_probes;
+	fabric.narrow[0] = NARROW;
+	assert_int_equal(bed_send(1, CN_TO_ALL, 3000, 1), 1);
 	search();
-	assert_int_equal(bed[0].t->rdma.tx_probes - before, 1);
+	bed_turn(200);
+	bed_clear(2);
+	assert_int_equal(bed[0].t->peer[0].narrow, NARROW);
+	assert_int_equal(bed_send(1, CN_TO_ALL, 100, 2), 1);
+	bed_turn(5);
+	bed_expect(2, 100, 2);
+}
+
+static void first_search_runs__long_frames_avoid_the_group(void **state)
+{
+	(void)state;
+	fabric.narrow[1] = NARROW;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	assert_true(bed[0].t->peer[0].link->search.is_first);
+	assert_int_equal(bed_send(1, CN_TO_ALL, 3000, 1), 1);
+	bed_turn(5);
+	bed_expect(2, 3000, 1);
 }
 
 static void older_release__gets_no_probe_and_full_pieces(void **state)
@@ -187,12 +201,13 @@ int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		CASE(port_narrows__detectors_probe_fails_and_the_connection_stays),
+		CASE(port_narrows__no_probe_of_the_detector_ends_the_connection),
 		CASE(netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path),
-		CASE(detectors_probe__does_not_hide_that_multicast_fails),
+		CASE(probes__do_not_hide_that_multicast_fails),
 		CASE(narrow_and_wide_again__the_log_says_both),
 		CASE(no_datagram_passes__the_last_result_stays),
-		CASE(probe_waits_behind_a_flood__its_question_waits_too),
+		CASE(device_repeats_a_long_datagram__short_ones_pass_after_the_search),
+		CASE(first_search_runs__long_frames_avoid_the_group),
 		CASE(older_release__gets_no_probe_and_full_pieces),
 		CASE(answer_without_a_question__ignored),
 	};

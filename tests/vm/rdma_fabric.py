@@ -113,22 +113,20 @@ def set_mtu(g, mtu, *devices):
 
 
 @contextlib.contextmanager
-def jumbo_frames(g, n_links, is_silent=False):
+def jumbo_frames(g, n_links):
     """Later parts share the guest, so its ports get their standard MTU back."""
     for link in range(n_links):
         add_fabric(g, link)
     devices = [f"{end}{10 * link + i - 1}" for link in range(n_links) for i in NODES
                for end in "eb"]
     set_mtu(g, JUMBO, *devices)
-    # A switch drops in silence, and so does a veth with a queue. Without one it reports the drop
-    # to soft RoCE, which then repeats that packet for ever.
-    if is_silent:
-        g.run(["tc", "qdisc", "replace", "dev", INTERFACE, "root", "pfifo"])
+    # A switch drops in silence. Without a queue, a veth tells soft RoCE that its peer has dropped a
+    # packet, and the driver then repeats that packet for ever, at times within the system call.
+    g.run(["tc", "qdisc", "replace", "dev", INTERFACE, "root", "pfifo"])
     try:
         yield
     finally:
-        if is_silent:
-            g.run(["tc", "qdisc", "del", "dev", INTERFACE, "root"])
+        g.run(["tc", "qdisc", "del", "dev", INTERFACE, "root"])
         set_mtu(g, STANDARD, *devices)
 
 
@@ -143,7 +141,7 @@ def names_mtu(r, mtu, where):
 
 def narrow(g, build, cipher, mtu):
     """One switch port has no jumbo frames. Long messages arrive, and no connection fails."""
-    with jumbo_frames(g, 1, is_silent=mtu != STANDARD):
+    with jumbo_frames(g, 1):
         set_mtu(g, mtu, PORT)
         r = OneLink(g, build, f"fabric-narrow-{cipher}-{mtu}", cipher)
         r.up()

@@ -203,7 +203,7 @@ struct cn_transport {
 	bool halted;        /**< the one for datagrams is among them */
 	bool untold;        /**< a peer is owed something; see cn_rdma_tx_group() */
 	uint32_t datagram;  /**< longest that all connected peers take [bytes] */
-	uint32_t narrowest; /**< the same that also passes every path [bytes] */
+	uint32_t narrowest; /**< the same that also passes the paths to them [bytes] */
 	bool all_probes;    /**< all known peers take link probes */
 	bool all_bulk;      /**< the port and all known peers take bulk connections */
 	struct cn_rdma_sq ud;

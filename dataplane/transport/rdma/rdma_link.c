@@ -61,10 +61,14 @@ void cn_rdma_link_settle(struct cn_transport *t)
 		if (t->peer[i].known) {
 			t->datagram = CN_MIN(t->datagram, t->peer[i].mtu);
 			t->all_bulk = t->all_bulk && t->peer[i].takes_bulk;
-			t->narrowest = CN_MIN(t->narrowest, cn_rdma_mtu_safe(t, &t->peer[i]));
 			t->all_probes = t->all_probes && t->peer[i].takes_probes;
 		}
+		/* The path to a node that has left must not keep long frames from the group. */
+		if (t->peer[i].link != NULL) {
+			t->narrowest = CN_MIN(t->narrowest, cn_rdma_mtu_safe(t, &t->peer[i]));
+		}
 	}
+	t->narrowest = CN_MIN(t->narrowest, t->datagram);
 }
 
 static void suspect(struct cn_transport *t, uint32_t node)

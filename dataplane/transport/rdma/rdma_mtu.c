@@ -52,7 +52,7 @@ static void report_change(struct cn_transport *t, const struct cn_rdma_peer *p)
 static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narrow)
 {
 	struct cn_rdma_link *l = p->link;
-	uint32_t before = cn_rdma_mtu_of(t, p);
+	uint32_t before = l->search.is_first ? t->face.mtu : cn_rdma_mtu_of(t, p);
 
 	l->piece = narrow != 0 ? CN_MIN(CN_MAX(narrow, PIECE_MIN), l->elem) : l->elem;
 	l->search.is_first = false;
@@ -62,7 +62,7 @@ static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narro
 	}
 	cn_rdma_link_settle(t);
 	/* A datagram that has become too long may block its queue; see rdma_prober.h. */
-	if (cn_rdma_mtu_of(t, p) < before && cn_rdma_sq_pending(&t->ud, l->search.queued)) {
+	if (narrow != 0 && narrow < before && cn_rdma_sq_pending(&t->ud, l->search.queued)) {
 		cn_rdma_sq_fail(t, &t->ud);
 	}
 }
@@ -89,10 +89,17 @@ void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node)
 	}
 }
 
+/** Without heartbeats or pings, searches of sound paths would be much of an idle node's traffic. */
+static bool is_checked_when_idle(const struct cn_transport *t, const struct cn_rdma_peer *p)
+{
+	return t->conf.detector || t->dual != NULL || p->narrow != 0 ||
+	       p->link->search.step != CN_RDMA_SEARCH_IDLE;
+}
+
 void cn_rdma_mtu_restart(struct cn_transport *t)
 {
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
-		if (can_search(t, p->link)) {
+		if (can_search(t, p->link) && is_checked_when_idle(t, p)) {
 			begin(t, p->link);
 		}
 	}

@@ -43,7 +43,9 @@ void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l);
 /** Searches the path to a node, or to CN_TO_ALL, again, unless its search runs. @role data */
 void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node);
 
-/** Begins all searches anew. One waits for ever if a sealed word of it was dropped. @role data */
+/** Begins the periodic searches. A search that runs begins anew, since it waits for ever if a
+ * sealed word of it was dropped.
+ * @role data */
 void cn_rdma_mtu_restart(struct cn_transport *t);
 
 /** The manager gives the buffer of a long probe back. @role data */

@@ -13,7 +13,7 @@
  * U4  With a failure detector, no node suspects a peer that has a watcher. With a key, a node
  *     suspects none unless its own port has failed. Nobody suspects once U1 and U2 hold.
  * U5  The threads come to rest, and the connections of U1 and U2 stay.
- * U6  After a switch port's MTU has changed, an idle node soon knows each path's MTU, without
+ * U6  After a switch port's MTU has changed, a node soon knows each path's MTU, without
  *     losing a connection. A sound path is not taken for narrow. Long frames reach every node.
  * U7  A new connection on a narrow path does not die of a long frame.
  */
@@ -26,6 +26,8 @@
 #include "tests/sim/rdma/rdma_faults.h"
 #include "tests/sim/rdma/rdma_world.h"
 #include "tests/unit/rdma/fabric_parts.h"
+
+#include <errno.h>
 
 /**
  * Two back-offs of a port that is reopened, because the device may still hold an event from the
@@ -276,6 +278,16 @@ static void return_to_group(void)
 	}
 }
 
+/** The device refuses the first word of a search. With a key, the connection outlasts that. */
+static void lose_word(void)
+{
+	cn_rdma_mtu_check(bed[0].t, 2);
+	fabric.fail[FABRIC_SEND] = 1;
+	fabric.error = ENOMEM;
+	cn_rdma_tx_group(bed[0].t);
+	fabric.fail[FABRIC_SEND] = 0;
+}
+
 static void change_width(void)
 {
 	uint32_t serial[CN_RDMA_WORLD_HOSTS * CN_RDMA_WORLD_HOSTS] = {0};
@@ -286,7 +298,15 @@ static void change_width(void)
 
 		serial[i] = l != NULL ? l->sq.serial : 0;
 	}
+	if (w->keyed && link_of(0, 1) != NULL) {
+		lose_word();
+	}
 	cn_rdma_world_choose_width();
+	for (uint32_t host = 0; !bed_detector && host < w->n_hosts; host++) {
+		if (bed[host].t != NULL) {
+			(void)bed_ops->check(bed[host].t, false); /* as a ring that misses frames */
+		}
+	}
 	for (cn_ns end = bed_now + CN_RDMA_MTU_INTERVAL; bed_now <= end;) {
 		sleep_on(CN_SEC(5));
 	}

@@ -169,6 +169,29 @@ static void first_search_runs__long_frames_avoid_the_group(void **state)
 	bed_expect(2, 3000, 1);
 }
 
+static void narrow_node_has_left__long_frames_take_the_group_again(void **state)
+{
+	(void)state;
+	fabric.narrow[2] = NARROW;
+	bed_form(3, CN_RDMA_DATA_AUTO);
+	bed_turn(400);
+	assert_int_equal(bed[0].t->narrowest, NARROW);
+	bed_kill(3);
+	bed_turn(100);
+	assert_int_equal(bed_send(1, CN_TO_ALL, 4000, 1), 1);
+	assert_int_equal(bed[0].t->rdma.tx_group, bed[0].t->port->multicast);
+}
+
+static void idle_without_heartbeats__a_sound_path_is_searched_once(void **state)
+{
+	(void)state;
+	bed_detector = false;
+	form();
+	bed_now += 2 * CN_RDMA_MTU_INTERVAL;
+	bed_turn(20);
+	assert_int_equal(bed[0].t->rdma.tx_probes, 1);
+}
+
 static void older_release__gets_no_probe_and_full_pieces(void **state)
 {
 	(void)state;
@@ -208,6 +231,8 @@ int main(void)
 		CASE(no_datagram_passes__the_last_result_stays),
 		CASE(device_repeats_a_long_datagram__short_ones_pass_after_the_search),
 		CASE(first_search_runs__long_frames_avoid_the_group),
+		CASE(narrow_node_has_left__long_frames_take_the_group_again),
+		CASE(idle_without_heartbeats__a_sound_path_is_searched_once),
 		CASE(older_release__gets_no_probe_and_full_pieces),
 		CASE(answer_without_a_question__ignored),
 	};

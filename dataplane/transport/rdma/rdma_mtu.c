@@ -48,6 +48,23 @@ static void report_change(struct cn_transport *t, const struct cn_rdma_peer *p)
 	}
 }
 
+static void distrust(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	l->piece = PIECE_MIN;
+	l->search.is_first = true;
+	begin(t, l);
+}
+
+/** The narrow port may be our own. Long frames now take all connections, and would end those. */
+static void distrust_wider(struct cn_transport *t, uint32_t narrow)
+{
+	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
+		if (can_search(t, p->link) && p->link->piece > CN_MAX(narrow, PIECE_MIN)) {
+			distrust(t, p->link);
+		}
+	}
+}
+
 /** @param narrow as in struct cn_rdma_peer */
 static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narrow)
 {
@@ -55,6 +72,9 @@ static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narro
 	uint32_t before = l->search.is_first ? t->face.mtu : cn_rdma_mtu_of(t, p);
 
 	l->piece = narrow != 0 ? CN_MIN(CN_MAX(narrow, PIECE_MIN), l->elem) : l->elem;
+	if (!l->search.is_first && narrow != 0 && narrow < before) {
+		distrust_wider(t, narrow);
+	}
 	l->search.is_first = false;
 	if (narrow != p->narrow) {
 		p->narrow = narrow;
@@ -70,10 +90,8 @@ static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narro
 void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	if (can_search(t, l)) {
-		l->piece = PIECE_MIN;
-		l->search.is_first = true;
+		distrust(t, l);
 		cn_rdma_link_settle(t);
-		begin(t, l);
 	} else {
 		apply(t, cn_rdma_link_peer(t, l->node), 0);
 	}

@@ -162,7 +162,7 @@ struct cn_rdma_search {
 	uint32_t arrived; /**< the longest probe of the peer's search [bytes] */
 	uint32_t queued;  /**< position in the datagrams' send queue when our search began */
 	bool owes_answer;
-	bool is_first; /**< no search of ours has ended on this connection yet */
+	bool is_first; /**< no search of ours has ended since the path's MTU is in doubt */
 };
 
 /** One connection, one incarnation: made and freed by the manager, lent to the poll thread. */

@@ -322,10 +322,11 @@ static void reconnect(void)
 {
 	uint32_t before = fabric.n_too_long;
 
+	w->settled = false; /* also since a path that has widened needs its bulk connection now */
 	if (link_of(0, 1) == NULL) {
+		settle();
 		return;
 	}
-	w->settled = false;
 	fabric_fail_qp(fabric_find_qp(link_of(0, 1)->qpn), IBV_WC_RETRY_EXC_ERR);
 	for (uint32_t i = 0; i < 400; i++) {
 		cn_rdma_world_poll(0, CN_RDMA_WORLD_SEND, 1);

@@ -29,8 +29,8 @@
 #define RETURN_MAX CN_SEC(10)
 /** Two ping intervals, and the silence that counts as a failure. */
 #define REPORT_MAX CN_MS(600)
-/** Two probes of a group, the numbered probe that announces the second, and some rest. */
-#define GROUP_MAX CN_SEC(7)
+/** Three probes of a group, since earlier data may vouch for one, and the announcement. */
+#define GROUP_MAX CN_SEC(8)
 /** An idle link with 10 % loss passes so long without a gap less than once in a million times. */
 #define LOSSY_MAX CN_SEC(110)
 #define ALL_HOSTS ((1U << RING_NODES) - 1)
@@ -294,7 +294,8 @@ static bool is_calm(void)
 
 		calm = calm && (t->group != NULL || !t->port->multicast);
 		for (uint32_t k = 0; k < t->dual->n_routes; k++) {
-			calm = calm && t->dual->route[k].links.link[i % 2].loss.penalty == 0;
+			calm = calm && t->dual->route[k].links.link[i % 2].loss.penalty == 0 &&
+			       !t->peer[k].unheard;
 		}
 	}
 	return calm;
@@ -335,6 +336,7 @@ static void play_narrow(uint32_t link, uint32_t host)
 	uint32_t n_downs = rows_of_link(link).n_downs;
 	struct rows r;
 
+	cn_dual_world_idle(CN_DUAL_WORLD_FAILOVER); /* the last messages arrive */
 	fabric.narrow[link * FABRIC_SECOND + host] = 1024 + below(3000);
 	for (uint32_t i = 0; i < RING_NODES; i++) {
 		cn_rdma_mtu_check(bed[i].rail[link], CN_TO_ALL);
@@ -345,7 +347,8 @@ static void play_narrow(uint32_t link, uint32_t host)
 	r = rows_of((struct place){link, 1U << host});
 	if (r.n_narrow != r.n || rows_of_link(link).n_narrow != r.n ||
 		rows_of_link(1 - link).n_narrow != 0 || rows_of_link(link).n_downs != n_downs) {
-		CN_DUAL_WORLD_FAIL("Y8", "the narrow port on link %u is misjudged", link);
+		CN_DUAL_WORLD_FAIL("Y8", "link %u has %u narrow paths of %u, and %u more failures",
+			link, r.n_narrow, r.n, rows_of_link(link).n_downs - n_downs);
 	}
 }
 

@@ -182,6 +182,19 @@ static void narrow_node_has_left__long_frames_take_the_group_again(void **state)
 	assert_int_equal(bed[0].t->rdma.tx_group, bed[0].t->port->multicast);
 }
 
+static void own_port_narrows__no_other_connection_dies(void **state)
+{
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_AUTO);
+	bed_turn(200);
+	fabric.narrow[0] = NARROW;
+	search();
+	assert_int_equal(bed_send(1, CN_TO_ALL, 4000, 1), 1);
+	bed_turn(5);
+	bed_expect(3, 4000, 1);
+	assert_int_equal(fabric.n_too_long, 0);
+}
+
 static void idle_without_heartbeats__a_sound_path_is_searched_once(void **state)
 {
 	(void)state;
@@ -232,6 +245,7 @@ int main(void)
 		CASE(device_repeats_a_long_datagram__short_ones_pass_after_the_search),
 		CASE(first_search_runs__long_frames_avoid_the_group),
 		CASE(narrow_node_has_left__long_frames_take_the_group_again),
+		CASE(own_port_narrows__no_other_connection_dies),
 		CASE(idle_without_heartbeats__a_sound_path_is_searched_once),
 		CASE(older_release__gets_no_probe_and_full_pieces),
 		CASE(answer_without_a_question__ignored),

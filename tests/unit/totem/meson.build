@@ -11,11 +11,13 @@ cluster_lib = static_library('cluster', 'cluster.c',
   include_directories: root_inc, dependencies: [dep_unit, dep_totem])
 dep_cluster = declare_dependency(link_with: cluster_lib, dependencies: [dep_unit, dep_totem])
 
-foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install', 'pack',
+foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install',
   'token', 'token_rest', 'totem', 'window']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: dep_cluster), suite: 'unit')
 endforeach
 
-test('totem_park', executable('test_park', 'test_park.c', '../../sim/mutants.c',
-  dependencies: dep_cluster), suite: 'unit')
+foreach name : ['pack', 'park']
+  test('totem_' + name, executable('test_' + name, 'test_' + name + '.c', '../../sim/mutants.c',
+    dependencies: dep_cluster), suite: 'unit')
+endforeach

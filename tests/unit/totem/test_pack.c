@@ -4,6 +4,7 @@
  */
 #include "dataplane/totem/pack.h"
 #include "dataplane/totem/wire_layout.h"
+#include "tests/sim/mutants.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +40,19 @@ static void done(void *env, enum cn_out_set set)
 	s->first++;
 }
 
-static const struct cn_totem_ops ops = {.next = next, .done = done};
+/** Has one short message, which came after the last mark. */
+static bool interleave(void *env, struct cn_batch_space *space)
+{
+	(void)env;
+	if (!space->marked) {
+		memset(space->data, 'x', 8);
+		space->lens[space->n++] = 8;
+		space->bytes += 8;
+	}
+	return false;
+}
+
+static const struct cn_totem_ops ops = {.next = next, .done = done, .interleave = interleave};
 
 static struct source *source_new(void)
 {
@@ -209,6 +222,27 @@ static void pack_fill__to_be_whole_and_does_not_fit__begins_the_next(void **stat
 	(void)expect_packet(&tx, s, dst, "\0\0\0\0\0\0\1\0\x14\5", 10);
 	(void)expect_packet(&tx, s, dst, "\0\0\0\0\0\0\1\0\x90\0", 10);
 	(void)expect_packet(&tx, s, dst, "\0\0\0\0\1\0\1\0\x78\5", 10);
+	free(s);
+}
+
+/* A holder without a lease may send only what has waited since before its last round. */
+static void pack_fill_interleaved__marked_set__no_later_message(void **state)
+{
+	struct source *s = source_new();
+	struct cn_pack_source src = {.ops = &ops, .env = s, .set = CN_OUT_MARKED};
+	struct cn_pack_tx tx;
+	uint8_t dst[CAP];
+	struct cn_pack_filled f;
+
+	(void)state;
+	cn_pack_tx_init(&tx);
+	add(s, 3 * CAP, false);
+	cn_pack_fill(&tx, &src, dst, CAP, &f);
+	cn_pack_fill_interleaved(&tx, &src, dst, CAP, &f);
+	assert_int_equal(f.n_done, 0);
+	src.set = CN_OUT_NORMAL;
+	cn_pack_fill_interleaved(&tx, &src, dst, CAP, &f);
+	assert_int_equal(f.n_done, 1);
 	free(s);
 }
 
@@ -583,7 +617,8 @@ static void pack_rx_lend__touched_now_and_then__stays(void **state)
 	assert_non_null(cn_pack_rx_lend(&f->rx, 2));
 }
 
-int main(void)
+/* With the name of a mutant and of a test, it runs that test with that fault. */
+int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(pack_fill__three_small__corosyncs_bytes),
@@ -592,6 +627,7 @@ int main(void)
 		cmocka_unit_test(pack_fill__full_packets__split_last_message),
 		cmocka_unit_test(pack_fill__safe__shares_with_safe_only),
 		cmocka_unit_test(pack_fill__to_be_whole_and_does_not_fit__begins_the_next),
+		cmocka_unit_test(pack_fill_interleaved__marked_set__no_later_message),
 		cmocka_unit_test(pack_tx_alone__half_sent__nothing_behind_its_end),
 		cmocka_unit_test(pack_tx_restart__half_sent__begins_again),
 		WITH_RX(pack_receive__whole_messages__given_out),
@@ -612,5 +648,11 @@ int main(void)
 		WITH_RX(pack_rx_lend__touched_now_and_then__stays),
 	};
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -160,18 +160,19 @@ def verdict_on(run, group):
 
 
 def shared_ring(args, is_hot):
-    """Each node floods one group and sends short messages to another. The release cannot read
-    a frame of short messages between two fragments of a long one, so it must never get one. Nor
-    does it know the short path of SAFE messages."""
+    """Each node floods one group and sends short messages to another. No release knows the
+    short path of SAFE messages, and 0.7.0 cannot read a frame of short messages between two
+    fragments of a long one. So they must never get those."""
     def start_clients(*nodes):
         for nodeid, (group, load) in itertools.product(nodes, GROUPS.items()):
             run.client(nodeid, "--group", group, *load)
         run.joined()
 
     def unknown():
-        return [run.fresh_figures(i)[f"srp.{name}"] for i in sorted(upgraded)
-                for name in ("mcast_interleaved", "acks_to_all", "safe_offers_accepted")]
+        return [run.fresh_figures(i)[f"srp.{name}"] for i in sorted(upgraded) for name in counters]
 
+    counters = ["acks_to_all", "safe_offers_accepted",
+                *["mcast_interleaved"] * (args.old.name == "0.7.0")]
     upgraded = set()
     with vsrun.Run(args.build, 3 if args.full else 2, hot_ring.POLLS if is_hot else None,
                    seed=args.seed, kind=args.old.kind()) as run:
@@ -184,10 +185,10 @@ def shared_ring(args, is_hot):
             before = unknown()
             wait_for_traffic(run)
             hot_ring.becomes(run, is_hot)
-            if len(upgraded) == len(run.nodes):
-                hot_ring.grows(run, "srp.mcast_interleaved", 3)
-            else:
+            if len(upgraded) < len(run.nodes):
                 expect_safe(unknown() == before, "the release was sent what it does not know")
+            if len(upgraded) == len(run.nodes) or args.old.name != "0.7.0":
+                hot_ring.grows(run, "srp.mcast_interleaved", 3)
         run.finish()
         return "; ".join(verdict_on(run, group) for group in GROUPS)
 
@@ -344,8 +345,9 @@ def main():
         *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
-        *((f"0.7.0: a shared ring, {name}",
-           lambda a, h=is_hot: shared_ring(release.beside(a, "0.7.0"), h))
+        *((f"{version}: a shared ring, {name}",
+           lambda a, v=version, h=is_hot: shared_ring(release.beside(a, v), h))
+          for version in release.since("0.7.0") if release.is_built(args, version)
           for name, is_hot in (("ordinary", False), ("hot", True))),
         (f"{release.NEWEST}: probes", lambda a: probes(release.beside(a, release.NEWEST))),
         *[("0.6.0: a hot ring",

@@ -66,7 +66,7 @@ def table():
             for seconds in (0, step):
                 yield cut(f"upgrade, {version} on {' and '.join(map(str, old))}", 3, seconds,
                           reference=version, not_upgraded=old)
-    for version in ("0.6.0", "0.7.0"):
+    for version in ("0.6.0", "0.7.0", "0.8.0"):
         for old in STAGES:
             for seconds in (1, 12):
                 # If both other nodes run 0.6.0, they drop the crashed daemon at once. Chance then

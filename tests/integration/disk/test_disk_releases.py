@@ -79,6 +79,10 @@ def three_releases_share_erases(disk, args):
             everywhere(disk, 0, content + b"x" * 512)
 
 
+def release_0_8_0(disk, args):
+    there_and_back(disk, args, "9c7b3f45", [2])
+
+
 def release_0_7_0(disk, args):
     there_and_back(disk, args, "05b5bbc3", [2])
 
@@ -97,8 +101,9 @@ def release_0_4_0(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    releases = [release_0_7_0, release_0_5_0,
-                *[release_0_6_0, release_0_4_0, three_releases_share_erases] * args.full]
+    releases = [release_0_8_0, release_0_5_0,
+                *[release_0_7_0, release_0_6_0, release_0_4_0,
+                  three_releases_share_erases] * args.full]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])
 
 

@@ -64,6 +64,11 @@ def configure_by_init(cluster: netns.Cluster, hosts: Sequence[int], command: Seq
                                f"\tstate_dir: {cluster.nodes[host].state_dir}\n}}\n")
 
 
+def memberships(cluster: netns.Cluster) -> int:
+    """How many host 1 has installed."""
+    return int(cluster.log_text(1).count("A new membership"))
+
+
 def split_batches(cluster: netns.Cluster, splits: bool = True) -> None:
     """See Link."""
     for node in cluster.nodes.values():

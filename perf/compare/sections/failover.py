@@ -12,6 +12,7 @@ from functools import partial
 
 import faults
 import netns
+import shortest_token
 import untidy_faults
 from cpg_load import BENCH, THREE
 from faults import Sender, Subject
@@ -72,6 +73,7 @@ def failover(run: Run) -> None:
           for n in sizes),
         Case(SILENT_IN_PROFILE, 3, partial(lost_by_init, silent=True, options=LATENCY_PROFILE),
              ours, 5, ours)], BRIEF)
+    shortest_token.measure(run, {KILLED_BY_DEFAULT: False, SILENT_IN_PROFILE: True}, BRIEF)
 
 
 def watched(run: Run) -> float:
@@ -146,7 +148,9 @@ OURS = {system: DAEMONS[system] for system in (BASELINE, CORONET)}
 WITH_PATIENCE = {**DAEMONS, CORONET: "Coronet, short patience"}
 trial_section = partial(Section, systems=WITH_PATIENCE, columns=Columns.FIGURES)
 
-FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 130)
+FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 360,
+                         systems={COROSYNC: DAEMONS[COROSYNC], shortest_token.TUNED: "tuned",
+                                  **WITH_PATIENCE}, controls=(shortest_token.TOKEN,))
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40, noise_ms=SLOW_SENDER_MS)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65,
                        controls=(untidy_faults.STOP_BESIDE_RETURNER,), noise_ms=SLOW_SENDER_MS)

@@ -16,7 +16,7 @@ from results import Figures
 from section import BASELINE, CORONET, DAEMONS, Columns, Run, Section
 from sections.replicas import SMALL
 from shaping import DEEP_HOSTS, SHALLOW_PORTS, Shape, shaped
-from testbed import Setup, Testbed
+from testbed import Setup, Testbed, memberships
 
 FIXED = "fixed"
 FIXED_WINDOW = {"max_messages": 12, "window_size": 36}
@@ -29,11 +29,6 @@ TIMES = {"p50": "p50 [ms]", "p99": "p99 [ms]", "max": "longest [ms]"}
 DROPPED, CHANGES = "packets dropped [%]", "changes of membership"
 AT_START, ANSWERED = "longest at the start [ms]", "answers [1/s]"
 TURNS, SAMPLE_S = 3, 2.0
-
-
-def memberships(cluster: netns.Cluster) -> int:
-    """How many host 1 has installed."""
-    return int(cluster.log_text(1).count("A new membership"))
 
 
 @contextmanager

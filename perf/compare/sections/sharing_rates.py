@@ -11,9 +11,9 @@ import flood_load
 import impairments
 from results import Figures
 from section import Columns, Run, Section
-from sections.sharing import CHANGES, FIXED, SAMPLE_S, SYSTEMS, TURNS, memberships, setups
+from sections.sharing import CHANGES, FIXED, SAMPLE_S, SYSTEMS, TURNS, setups
 from shaping import DEEP_HOSTS, SHALLOW_PORTS, Place, Shape, shaped
-from testbed import Link, Setup, Testbed
+from testbed import Link, Setup, Testbed, memberships
 
 SLOW_HOSTS = Shape(Place.HOSTS, 100, 8192)
 DEEP_PORTS = Shape(Place.PORTS, 100, 1536)

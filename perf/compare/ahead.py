@@ -1,70 +1,84 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The list of where other systems are ahead."""
+"""The table of where other systems are ahead."""
 
 from dataclasses import replace
 
-from charts import SHARED, Pair, at_random
+import cpus
+from charts import SERIES, SHARED, SILENCE_TUNED, Pair, at_random
 from cpg_load import MESSAGES, SIZES
 from flood_load import FLOOD
 from results import Results
 from section import P50, P99
 from sections import aeron, arrivals, large, leader, replicas, sharing, sharing_hot
-from tables import factor
+from tables import Table, markdown
 
-# The strongest cases of other systems. Each title is a sentence that makes sense without the
-# others, and takes the factor, or {theirs} and {ours}. Cases with the same title or detail are
-# variants, of which the list has the worst for Coronet.
+PERCENTILES = {P50: "p50", P99: "p99"}
+DEVICES = {system: arrivals.NODES[system] for system in ("sockets", "xdp")}
+BULK_SENDERS = {(1,): "the same host", (3,): "another host", (1, 2, 3): "all hosts"}
+
+
+def long_messages(case: str) -> str:
+    """The bulk data of a row of the section sharing-hot."""
+    words = sharing_hot.ROWS[case]
+    size = "1 MB" if words["background_rate"] else "64 KiB"
+    return f"{size} messages from {'the same' if words['background'] == 1 else 'another'} host"
+
+
+# The strongest cases of other systems. A title names the figure and the conditions that produce it.
+# Cases with the same detail are variants, of which the table has the worst for Coronet.
 CONTESTED = [
-    Pair("On sockets, Aeron's round trip is {} faster than an embedded node's", "",
-         "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
-    Pair("On sockets, Aeron's round trip is {} faster at the 99th percentile", "",
-         "answer", aeron.ROUND_TRIP, P99, "aeron", "embedded"),
-    Pair("Aeron's polling driver answers {} faster than Coronet's sleeping daemon",
-         "", "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
+    *(Pair(f"round trip {name}, embedded, sockets", "", "answer", aeron.ROUND_TRIP, figure,
+           "aeron", "embedded") for figure, name in PERCENTILES.items()),
+    Pair("round trip p50, sockets, polling driver against sleeping daemon", "",
+         "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     # Aeron has no SAFE delivery, so it cannot be ahead in that.
-    *(replace(pair, detail=f"{system} {figure}", system=system, figure=figure,
-              title=f"{what} (Coronet on {arrivals.NODES[system]}; {pair.title}, {pair.detail})")
+    *(replace(pair, title=f"{name}, {pair.title}, {pair.detail}, {device}",
+              detail=f"{name} {device}", system=system, figure=figure)
       for pair in (at_random(row) for row in arrivals.ROWS if not row.safe)
-      for system in ("sockets", "xdp")
-      for figure, what in ((P50, "Aeron's median latency is {} lower"),
-                           (P99, "Aeron's 99th percentile is {} lower"))),
-    *(Pair(f"To two receivers on sockets, Aeron sends {size} messages {{}} faster", "rate",
+      for system, device in DEVICES.items() for figure, name in PERCENTILES.items()),
+    *(Pair(f"{size} messages to two receivers, sockets, {how}", "rate",
            "rates", aeron.flood(size), MESSAGES, theirs, ours) for size in SIZES
-      for theirs, ours in (("aeron-multicast", "embedded"), ("aeron-driver", "daemon"))),
-    *(Pair(f"{what} (Coronet on {arrivals.NODES[system]})", "",
+      for theirs, ours, how in (("aeron-multicast", "embedded", "Aeron on multicast"),
+                                ("aeron-driver", "daemon", "daemons"))),
+    *(Pair(f"{name} {long_messages(case)}, {device}", f"{name} {device}",
            "sharing-hot", case, figure, "aeron", system)
-      for case in sharing_hot.ROWS for system in ("sockets", "xdp")
-      for figure, what in ((P50, "Beside bulk data, Aeron's median latency is up to {} lower"),
-                           (P99, "Beside bulk data, Aeron's 99th percentile is up to {} lower"),
-                           (FLOOD, "Beside short messages, Aeron's bulk data is up to {} faster"))),
-    *(replace(SHARED, title=title, detail="", case=f"{link}, {who}", figure=figure)
+      for case in sharing_hot.ROWS for system, device in DEVICES.items()
+      for figure, name in ((P50, "p50 beside"), (P99, "p99 beside"), (FLOOD, "rate of"))),
+    *(replace(SHARED, title=f"{name} bulk data from {BULK_SENDERS[senders]}, {link} queues",
+              detail=name, case=f"{link}, {who}", figure=figure)
       for link in sharing.LINKS for who, senders in sharing.SENDERS.items() if senders
-      for figure, title in (
-          (SHARED.figure, "Beside bulk data on slow links, Corosync answers up to {} faster"),
-          (FLOOD, "Beside short messages on slow links, Corosync's bulk data is up to {} faster"))),
-    Pair("libraft commits a single write {} faster than replicas that use daemons", "",
-         "durable", replicas.ONE, P50, "libraft"),
-    Pair("libraft commits a single write {} faster than embedded replicas", "",
-         "durable", replicas.ONE, P50, "libraft", "embedded"),
-    Pair("At the 99th percentile, libraft commits a single write {} faster", "",
-         "durable", replicas.ONE, P99, "libraft"),
-    Pair("Without a sync, libraft's 99th percentile is {} lower", "",
-         "durable-variants", replicas.UNSYNCED, P99, "libraft"),
-    Pair("When the leader's host fails, etcd commits again after {theirs}, Coronet after "
-         "{ours} (`patience: short`)", "", "leader", leader.SILENT, replicas.PAUSE, "etcd"),
-    Pair("Among 16 idle nodes, each sends {theirs} with Corosync, {ours} with Coronet",
-         "", "large", "16 nodes", large.IDLE_SENT),
-    Pair("In an idle ring of 32 nodes, Corosync takes {} less CPU time",
-         "", "large", "32 nodes", large.IDLE_CPU)]
+      for figure, name in ((SHARED.figure, "round trip beside"), (FLOOD, "rate of"))),
+    Pair("one synced write, p50", "", "durable", replicas.ONE, P50, "libraft"),
+    Pair("one synced write, p50, embedded", "", "durable", replicas.ONE, P50, "libraft",
+         "embedded"),
+    Pair("one synced write, p99", "", "durable", replicas.ONE, P99, "libraft"),
+    Pair("one unsynced write, p99", "", "durable-variants", replicas.UNSYNCED, P99, "libraft"),
+    Pair("pause for a silent leader, `patience: short`", "", "leader", leader.SILENT,
+         replicas.PAUSE, "etcd"),
+    replace(SILENCE_TUNED, title="pause for a silent host, both tuned", detail=""),
+    Pair("each of 16 idle nodes sends", "", "large", "16 nodes", large.IDLE_SENT),
+    Pair("CPU time of 32 idle nodes", "", "large", "32 nodes", large.IDLE_CPU)]
+
+
+def rival(pair: Pair) -> str:
+    """The other system's name, without its setting."""
+    return SERIES[pair.other.partition("-")[0]].title.split()[0]
+
+
+def losses(results: Results, each_once: bool = False) -> list[Pair]:
+    """The cases in which another system leads, the furthest first. each_once: only the best case
+    of each system."""
+    lost = {pair: ratio for pair in CONTESTED if (ratio := pair.ratio(results)) and ratio < 1}
+    shown: dict[str, Pair] = {}
+    for pair in sorted(lost, key=lost.__getitem__):
+        shown.setdefault(rival(pair) if each_once else pair.detail or pair.title, pair)
+    return list(shown.values())
 
 
 def others_ahead(results: Results, each_once: bool = False) -> str:
-    """A list of the cases in which another system leads, the furthest first. each_once: only the
-    best case of each system."""
-    lost = {pair: ratio for pair in CONTESTED if (ratio := pair.ratio(results)) and ratio < 1}
-    shown: dict[str, str] = {}
-    for pair, ratio in sorted(lost.items(), key=lambda item: item[1]):
+    pairs = losses(results, each_once)
+    table: Table = [["", "theirs", "Coronet"]]
+    for pair in pairs:
         theirs, ours = pair.amounts(results)
-        shown.setdefault(pair.other.partition("-")[0] if each_once else pair.detail or pair.title,
-                         f"- {pair.title.format(factor(ratio), theirs=theirs, ours=ours)}.")
-    return "\n".join(shown.values())
+        table.append([pair.title, f"{rival(pair)}: {theirs}", ours])
+    return markdown(cpus.marked(results, table, [pair.section for pair in pairs])) if pairs else ""

@@ -3,17 +3,20 @@
 
 from dataclasses import dataclass, replace
 
+import cpus
 import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99, Arrivals
 from sections import aeron, arrivals, corosync, failover, large, replicas, sharing
+from shortest_token import TUNED
 from tables import TIE, clear_ratio, turn_ratios, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "etcd": plot.Series("etcd", "grey"),
           "aeron": plot.Series("Aeron on sockets", "purple")}
 SERIES["aeron-driver"] = SERIES["aeron"]
+SERIES[TUNED] = SERIES[COROSYNC]
 
 
 @dataclass(frozen=True)
@@ -64,17 +67,26 @@ SHARED = Pair("round trip beside bulk data", "unencrypted, 300 Mbit/s, 8 MB queu
 KILL = Pair("pause after kill -9", "fast failure detection", "failover",
             failover.KILLED_BY_DEFAULT, failover.PAUSE)
 SILENCE = replace(KILL, title="pause for a silent host", case=failover.on(3, failover.SILENT))
+KILL_TUNED = replace(KILL, title="the same, Corosync tuned", detail="its shortest working token",
+                     other=TUNED)
+SILENCE_TUNED = replace(KILL_TUNED, title="the same, both tuned", case=failover.SILENT_IN_PROFILE,
+                        detail="Coronet's latency profile")
 AT_RANDOM = [at_random(Arrivals(rates)) for rates in ((10000, 0), (5000, 5000), (50000, 50000))]
+SAFE = at_random(Arrivals((5000, 5000), safe=True))
 ONE_WRITE = Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft")
 MANY_WRITES = Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE,
                    "libraft")
 REQUEST = Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")
 
 # A plot has either times or rates, so that a longer bar means the same in all its rows.
-ON_XDP = "Coronet on AF_XDP"
+ON_XDP, ON_SOCKETS = "Coronet on AF_XDP", "both on sockets"
 TIMES = [
-    ROUND_TRIP, replace(SHARED, title="the same beside bulk data"), KILL, SILENCE,
-    replace(AT_RANDOM[0], title="one way, at random times", detail=ON_XDP),
+    ROUND_TRIP, replace(SHARED, title="the same beside bulk data"),
+    KILL, KILL_TUNED, SILENCE, SILENCE_TUNED,
+    *(replace(pair, title=title, detail=f"{device}, {pair.detail}", system=system)
+      for pair, title in ((AT_RANDOM[0], "one way, one sender"),
+                          (AT_RANDOM[2], "one way, two senders"))
+      for system, device in (("sockets", ON_SOCKETS), ("xdp", ON_XDP))),
     Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
     Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
     ONE_WRITE, REQUEST]
@@ -107,7 +119,7 @@ def pair_bars(results: Results, title: str, pairs: list[Pair]) -> str | None:
         theirs, ours = pair.cells(results)
         if theirs.median and ours.median:
             remark = pair.verdict(results, "slower").replace(TIE, "")
-            groups[pair.title, pair.detail] = [
+            groups[pair.title + cpus.mark(results, pair.section), pair.detail] = [
                 bar(SERIES[pair.other], theirs.median, pair.figure),
                 bar(SERIES[CORONET], ours.median, pair.figure, remark)]
     return plot.bars(title, "Medians; ratios are taken turn by turn. Beside Aeron, two polling "
@@ -162,18 +174,22 @@ def load_lines(results: Results) -> str | None:
 
 
 def failover_lines(results: Results) -> str | None:
+    """Kills in larger rings are of the section large. A line never joins figures of two machines,
+    so it has the kill among three nodes only if both sections ran on the same."""
     sizes = failover.RING_SIZES
+    here, there = (cpus.mark(results, section) for section in ("failover", "large"))
     killed = panel(results, failover.PAUSE, [("failover", failover.KILLED_BY_DEFAULT)])
     larger = panel(results, large.PAUSE, [("large", large.of(n)) for n in sizes[1:]])
     silent = panel(results, failover.PAUSE,
                    [("failover", failover.on(n, failover.SILENT)) for n in sizes])
     return lines("Time without delivery after a failure",
-                 "Milliseconds; lower is better. Daemons sleep when idle. Coronet has fast "
-                 "failure detection.",
-                 {failover.KILLED.capitalize(): {
-                     series: [*first, *(seconds and seconds * 1e3 for seconds in larger[series])]
-                     for series, first in killed.items()},
-                  failover.SILENT.capitalize(): silent},
+                 "Milliseconds; lower is better. Corosync has its default timeouts, and Coronet "
+                 "fast failure detection.",
+                 {failover.KILLED.capitalize() + there: {
+                     series: [first if here == there else None,
+                              *(seconds and seconds * 1e3 for seconds in larger[series])]
+                     for series, (first,) in killed.items()},
+                  failover.SILENT.capitalize() + here: silent},
                  plot.Axes("nodes", {float(n): str(n) for n in sizes}, True))
 
 

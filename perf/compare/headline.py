@@ -4,6 +4,7 @@ turns, so its figures compare. The marks of a wide spread are left to the manual
 
 import ahead
 import charts
+import cpus
 import summary
 import tables
 from charts import Pair
@@ -15,40 +16,50 @@ def row(results: Results, pair: Pair) -> list[str]:
             pair.verdict(results, "**slower**")]
 
 
+def with_nodes(nodes: str, table: tables.Table) -> str:
+    table[0][0] = "; ".join(filter(None, (nodes, table[0][0])))
+    return tables.markdown(table)
+
+
 def beside_corosync(results: Results) -> str:
     """The pause stands outside the table because it has no ratio: Corosync's is a timeout."""
     pairs = (charts.ROUND_TRIP, charts.ON_UDPU, *charts.FLOODS, charts.SHARED)
-    table = [["three daemons that sleep when idle; UDP, encrypted unless stated", "Corosync",
-              "Coronet", "ratio"],
-             *(row(results, pair) for pair in pairs)]
+    table = cpus.marked(results, [["", "Corosync", "Coronet", "ratio"],
+                                  *(row(results, pair) for pair in pairs)],
+                        [pair.section for pair in pairs])
     theirs, ours = charts.KILL.amounts(results)
-    return (f"{tables.markdown(table)}\n\nWith fast failure detection (`patience: short`), killing "
-            f"a daemon pauses delivery for {ours} (Corosync's defaults: {theirs}). As Corosync's "
-            "replacement, Coronet keeps those defaults.")
+    shortest, _ = charts.KILL_TUNED.cells(results)
+    tuned = f", or {charts.amount(shortest, charts.KILL.figure)} at its shortest working timeout"
+    return (f"{with_nodes('three sleeping daemons; encrypted UDP', table)}\n\nWith fast failure "
+            "detection (`patience: short`), killing a daemon pauses delivery for "
+            f"{ours}{cpus.mark(results, charts.KILL.section)}. Corosync takes "
+            f"{theirs}{tuned * bool(shortest.samples)}. As its replacement, Coronet keeps "
+            "Corosync's timeouts.")
 
 
 def beside_aeron(results: Results) -> str:
-    table = tables.markdown([
-        ["two spinning in-process nodes; one way, p50 / p99 [µs]", "Aeron, sockets",
-         "Coronet, sockets", "Coronet, DPDK on AF_XDP", "DPDK against Aeron, p50"],
-        *(summary.one_way(results, pair) for pair in charts.AT_RANDOM)])
-    return (f"{table}\n\nMessages: 64 B, unencrypted, at random times. A third sender costs "
-            "Coronet more network hops.")
+    _, medium, heavy = charts.AT_RANDOM
+    table = summary.at_random(results, "one way, p50/p99 [µs]", [
+        (medium.detail, medium), ("the same, SAFE", charts.SAFE), (heavy.detail, heavy)])
+    return (f"{with_nodes('two spinning embedded nodes, both sending', table)}\n\nMessages: 64 B, "
+            "unencrypted, at random times; verdicts compare p50. Orders need "
+            "[SAFE](docs/groups.md#when-to-acknowledge) delivery, which Aeron lacks. A third "
+            "sender costs Coronet more hops.")
 
 
 def beside_libraft(results: Results) -> str:
     their_time, our_time = charts.ONE_WRITE.amounts(results)
     their_rate, our_rate = charts.MANY_WRITES.amounts(results)
-    return (f"Three replicas commit one synced write in {our_time} (libraft: {their_time}), and "
-            f"pipelined ones at {our_rate} (libraft: {their_rate}).")
+    return (f"Three replicas{cpus.mark(results, charts.ONE_WRITE.section)} commit one synced write "
+            f"in {our_time} (libraft: {their_time}), and pipelined ones at {our_rate} (libraft: "
+            f"{their_rate}).")
 
 
 def conditions(results: Results) -> str:
-    shown = (charts.ROUND_TRIP, charts.SHARED, charts.KILL, charts.ONE_WRITE, *charts.AT_RANDOM)
-    cpus = dict.fromkeys(results[pair.section].machine.partition(",")[0].replace("(R)", "")
-                         for pair in shown if pair.section in results)
-    return (f"All nodes share {', or '.join(cpus)}. Figures are medians. Ratios are medians of "
-            "paired runs, not quotients of the columns, and can vary twofold.")
+    shown = (charts.ROUND_TRIP, charts.ON_UDPU, charts.SHARED, charts.KILL, charts.ONE_WRITE,
+             charts.SAFE, *ahead.losses(results, each_once=True))
+    return (f"All nodes share {cpus.listed(results, (pair.section for pair in shown))}. Figures "
+            "are medians; ratios are medians of paired runs, and can vary twofold.")
 
 
 def blocks(results: Results) -> dict[str, str]:

@@ -13,13 +13,13 @@ If the result lacks a section, or is of a shortened run, no file is changed.
 import argparse
 import os
 import re
-import statistics
 import sys
 from pathlib import Path
 
 import paths  # before the modules that need it
 import ahead
 import charts
+import cpus
 import headline
 import results
 import summary
@@ -54,6 +54,7 @@ def table_block(placeholder: str, found: Results, said: set[str]) -> str:
     if name in SECTIONS:
         sheet = found[name]
         table, remarks = tables.published(SECTIONS[name], sheet)
+        table = cpus.marked(found, table, [name] * (len(table) - 1))
         remarks += [remark for remark in tables.remarks(sheet) if remark not in said]
         said.update(note for note in sheet.notes if " is version " in note)
     else:
@@ -91,7 +92,6 @@ def readme(root: Path, found: Results) -> str:
 def pages(root: Path, found: Results) -> dict[str, str]:
     """The text of each file that is written, by its path."""
     plots = {name: svg for name, (_, draw) in charts.CHARTS.items() if (svg := draw(found))}
-    machine = statistics.mode(sheet.machine for sheet in found.values())
     said: set[str] = set()
 
     def fill(page: str) -> str:
@@ -100,7 +100,7 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         for name in SECTIONS.keys() - found.keys():
             text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + ": .*}}\n\n", "", text)
         text = re.sub(r"(?m)^(### .*\n\n(?=##)|## .*\n\n(?=## ))", "", text)  # and its heading
-        blocks = {"machine": machine, "origins": origins(found),
+        blocks = {"machine": cpus.described(found), "origins": origins(found),
                   "ahead": ahead.others_ahead(found),
                   "stalls": results.number(max(sheet.stalls.get("longest_ms", 0)
                                                for sheet in found.values())),

@@ -5,24 +5,27 @@ marks of a wide spread."""
 from dataclasses import replace
 
 import charts
+import cpus
 from charts import Pair
 from flood_load import FLOOD
 from results import Results, Sheet, number
 from section import P50, P99, Arrivals
-from sections import failover, replicas
-from tables import Table, joined
+from sections import arrivals, failover, replicas
+from shortest_token import TOKEN, TUNED
+from tables import Table
 
 ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
             Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((5000, 5000), burst=20),
-            Arrivals((5000, 5000), safe=True), Arrivals((5000, 5000), loss=1))
+            Arrivals((5000, 5000), loss=1))
 
 
 def compared(results: Results, rows: dict[str, Pair]) -> Table:
     """A line for each label. All pairs have the same other system."""
     other, = {charts.SERIES[pair.other].title for pair in rows.values()}
-    return [["", other, "Coronet", "Coronet is"],
-            *([label, *pair.amounts(results), pair.verdict(results, "**slower**")]
-              for label, pair in rows.items())]
+    table = [["", other, "Coronet", "Coronet is"],
+             *([label, *pair.amounts(results), pair.verdict(results, "**slower**")]
+               for label, pair in rows.items())]
+    return cpus.marked(results, table, [pair.section for pair in rows.values()])
 
 
 def percentiles(label: str, pair: Pair) -> dict[str, Pair]:
@@ -38,23 +41,39 @@ def beside_corosync(results: Results) -> Table:
         "the same, Coronet with [AES-GCM](security.md)": replace(charts.FLOODS[-1], system="gcm")})
 
 
-def one_way(results: Results, pair: Pair) -> list[str]:
-    """A row of the section arrivals. It has both percentiles, since they can favour different
-    systems."""
+def one_way(results: Results, label: str, pair: Pair) -> list[str]:
+    """A row of the section arrivals, with a verdict for each of Coronet's devices. It has both
+    percentiles, since they can favour different systems."""
     def times(system: str) -> str:
-        cells = (sheet.cell(pair.case, system, figure) for figure in (P50, P99))
-        both = joined(cell if cell.median is None else number(cell.median) for cell in cells)
-        return both or "not measured"
+        p50, p99 = (sheet.cell(pair.case, system, figure) for figure in (P50, P99))
+        if p50.median is None or p99.median is None:
+            return str(p50) or "not measured"
+        return f"{number(p50.median)}/{number(p99.median)}"
+
+    def ours(system: str) -> str:
+        said = replace(pair, system=system).verdict(results, "**slower**")
+        return times(system) + f" ({said})" * bool(said)
 
     sheet = results.get(pair.section, Sheet())
-    return [f"{pair.title}, {pair.detail}", *map(times, (pair.other, "sockets", pair.system)),
-            pair.verdict(results, "**slower**")]
+    return [label, times(pair.other), ours("sockets"), ours("xdp")]
+
+
+def at_random(results: Results, corner: str, rows: list[tuple[str, Pair]]) -> Table:
+    table = [[corner, "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK on AF_XDP"],
+             *(one_way(results, label, pair) for label, pair in rows)]
+    return cpus.marked(results, table, [pair.section for _, pair in rows])
+
+
+def labelled(pair: Pair) -> tuple[str, Pair]:
+    return f"{pair.title}, {pair.detail}", pair
 
 
 def beside_aeron(results: Results) -> Table:
-    return [["p50 / p99 [µs]", "Aeron, sockets", "Coronet, sockets", "Coronet, AF_XDP",
-             "AF_XDP against Aeron, p50"],
-            *(one_way(results, charts.at_random(row)) for row in ARRIVALS)]
+    rows = [labelled(charts.at_random(row)) for row in ARRIVALS]
+    for row in (row for row in arrivals.ROWS if row.safe):
+        pair = charts.at_random(row)
+        rows += [labelled(pair), ("until confirmed", replace(pair, case=arrivals.confirmed(row)))]
+    return at_random(results, "p50/p99 [µs]", rows)
 
 
 def shared_links(results: Results) -> Table:
@@ -70,12 +89,14 @@ def shared_cpus(results: Results) -> Table:
 
 
 def pauses(results: Results) -> Table:
-    in_profile = replace(charts.SILENCE, case=failover.SILENT_IN_PROFILE)
-    return [["", "Corosync", "Coronet"],
-            [failover.KILLED, *charts.KILL.amounts(results)],
-            [failover.SILENT, *charts.SILENCE.amounts(results)],
-            ["the same, with the [latency profile](tuning.md#the-latency-profile)",
-             *in_profile.amounts(results)]]
+    token = results.get("failover", Sheet()).cell(failover.KILLED_BY_DEFAULT, TUNED, TOKEN).median
+    rows = {failover.KILLED: charts.KILL,
+            "the same, Corosync tuned" + (f" (`token: {token:g}`)" if token else ""):
+                charts.KILL_TUNED,
+            failover.SILENT: charts.SILENCE, charts.SILENCE_TUNED.title: charts.SILENCE_TUNED}
+    table = [["", "Corosync", "Coronet"],
+             *([label, *pair.amounts(results)] for label, pair in rows.items())]
+    return cpus.marked(results, table, [pair.section for pair in rows.values()])
 
 
 def beside_libraft(results: Results) -> Table:

@@ -305,6 +305,30 @@ static void choose_again(struct cn_detector *d, cn_ns now)
 	d->work = CN_WORK_NONE;
 }
 
+/**
+ * Brings our row of the matrix, the choice and the proposal up to date. The order matters:
+ *
+ * 1. The inputs of the choice. The silence timeout comes first, because the passes use it.
+ *    cn_listen_refresh() marks whom we hear or hold down, and cn_lease_expire() whose lease has
+ *    ended. cn_rejoin_judge() decides whether this daemon still stays alone after its start, and
+ *    cn_accept_await_paths() which outsiders' paths may still be returning. A pass that changes an
+ *    input schedules CN_WORK_CHOOSE, as do events between refreshes. Only then is a choice made.
+ * 2. The choice. Two passes both read it and can change one of its inputs, so choose_again()
+ *    follows each. cn_choose_limit_wait() limits the time for which a node with quorum puts off
+ *    deciding on a choice without quorum. cn_lease_judge() updates `standing`, and announces
+ *    whether this node has withdrawn for lack of leases.
+ * 3. What the proposal must respect; these passes leave the choice as it is. cn_rival_judge()
+ *    decides whether our quorum is suspended, and needs the result of cn_rejoin_judge().
+ *    cn_arrivals_judge() and cn_regroup_judge() need the final choice, the former also `standing`,
+ *    and decide whether the ring waits before it grows. cn_merge_wait_judge() needs the final
+ *    choice and cn_rejoin_judge() too, but decides only whether clients' joins wait.
+ * 4. The proposal. cn_propose() makes it from the choice, those waits and the leases.
+ * 5. The consequences. cn_lease_follow_patience() shortens our leases to the shortest patience in
+ *    the proposal. cn_listen_review() asks for another refresh if a path that step 1 could ignore
+ *    is needed now. A new proposal also updates the MTU that frames must fit.
+ *
+ * `refresh_at` is reset first. Each pass that waits for a deadline lowers it again.
+ */
 static void refresh(struct cn_detector *d, cn_ns now)
 {
 	bool proposal_untaken = d->proposal_untaken;

@@ -196,7 +196,7 @@ static int usage(void)
 	      "--no-coverage: do not fail for what the runs have not seen.\n"
 	      "--until: stop at the first run that violates the predicate; fail if there is "
 	      "none.\n"
-	      "--mutant: switch on one of the deliberate faults that sim_run --mutants lists.\n",
+	      "--mutant: switch on one of the deliberate faults of tests/sim/mutants/.\n",
 		stderr);
 	return 2;
 }

@@ -12,7 +12,7 @@
  * Logs what is missing, if that has changed, and sleeps until the next attempt. The signals that
  * stop the daemon are blocked.
  *
- * @return false: one of them has come
+ * @return false if such a signal is pending
  * @role control
  */
 bool cn_device_wait(const char *missing);

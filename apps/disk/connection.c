@@ -72,10 +72,11 @@ static void skip_bytes(struct cn_record *range, uint64_t len)
 }
 
 /**
- * A write's client may hang, and the rest of its write would undo its successor's. Both were open
- * at once, so this one may count as the earlier, and leave out what the other has written.
+ * Finds the bytes that a write must skip. If a client hangs in the middle of a write, the rest of
+ * that write would overwrite a later client's data. The two writes were concurrent, so this one may
+ * be ordered first, and skips the bytes that the other has written.
  *
- * @return the length of the run of such bytes, or of other bytes, with which the piece begins
+ * @return the length of the piece's leading run of bytes whose mark equals `is_overwritten`
  */
 static uint64_t run_len(
 	const struct cn_open_write *write, const struct cn_record *piece, bool is_overwritten)
@@ -314,7 +315,8 @@ void cn_connection_close(struct cn_connection *client)
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 }
 
-/** Takes the next record off the front of a range. An erase is one, so no fence can split it. */
+/** Takes the next record off the front of a range. An erase is a single record, so that no fence
+ * can split it. */
 static struct cn_record take_piece(const struct cn_connection *client, struct cn_record *range)
 {
 	static uint8_t zeros[CN_NBD_DATA_MAX];
@@ -340,7 +342,8 @@ static int commit(struct request *request, struct cn_record range)
 	int rc = 0;
 
 	for (size_t n_sent = 0, n_decided = 0; rc == 0 && (range.len != 0 || n_decided < n_sent);) {
-		/* A sent piece cannot be taken back, so behind a fence they go one by one. */
+		/* A sent piece cannot be recalled. So once a fence has passed this write, its
+		 * pieces are sent one at a time. */
 		const uint64_t began = request->write.began;
 		const bool is_fenced = began != 0 && cn_copy.applied.state.fence > began;
 
@@ -390,8 +393,9 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 }
 
 /**
- * A writer would pass an error on to its file system, although other nodes have the data. So its
- * node ends, and it can fail over. A backup must not take a node down, so it gets the error.
+ * Handles a read error of the volume. A client that writes would pass the error on to its file
+ * system, although other nodes have the data. So the node exits, and the client can fail over. A
+ * read-only client gets the error, because a backup must not take a node down.
  *
  * @param error of cn_volume_read()
  */

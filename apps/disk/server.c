@@ -147,10 +147,12 @@ static void note_termination(int number)
 }
 
 /**
- * nbdkit would answer its clients with errors, which they pass on to their file systems. A lost
- * connection they can make again, and a write that has returned needs nothing of this process.
- * Deferred zeros are written, since the volume may be adopted without its log. The node leaves its
- * group before that, or the others would wait for it.
+ * While clients are connected or zeros are deferred, this exits without nbdkit's shutdown. That
+ * would answer the clients with errors, which they pass on to their file systems. A client can
+ * recover from a lost connection, and a write that has returned no longer depends on this process.
+ *
+ * Deferred zeros are written first, since the volume may be adopted without its log. The node
+ * leaves its group before that, or the other nodes would wait for it.
  */
 static void terminate(void)
 {

@@ -19,8 +19,8 @@ struct cn_submission {
 	uint64_t number;                /**< the replica's; 0: it is not open */
 	enum cn_record_verdict verdict; /**< an unknown outcome counts as fenced */
 	uint64_t index;
-	uint64_t *first_index; /**< gets the index too, unless it has one; or NULL */
-	uint64_t left_len;     /**< of the piece, behind this record [bytes] */
+	uint64_t *first_index; /**< if not NULL and still 0, also receives `index` */
+	uint64_t left_len;     /**< bytes of the piece that follow this record */
 	TAILQ_ENTRY(cn_submission) link;
 };
 

@@ -21,11 +21,11 @@ struct cn_read_set {
 
 /** A client's write on this node, from its arrival to its last verdict. */
 struct cn_open_write {
-	uint64_t ticket;      /**< its number among this node's */
-	uint64_t offset, end; /**< of its data [bytes] */
-	uint64_t began;       /**< the index of its first record; or 0 */
-	/** For each byte, whether a client that began later has written it; or NULL. It is owned.
-	 */
+	uint64_t ticket;      /**< sequence number among this node's writes */
+	uint64_t offset, end; /**< byte range of the write's data */
+	uint64_t began;       /**< log index of the write's first record; 0: none yet */
+	/** For each byte, whether a client that began later has written it; or NULL. This struct
+	 * owns the array. */
 	bool *is_overwritten;
 	TAILQ_ENTRY(cn_open_write) link;
 };

@@ -29,7 +29,8 @@ static int direct_fd = -1; /**< the volume again, for I/O that bypasses the page
 /** Held while the name `volume` is changed or checked. */
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
-/** Found out at the start, since FALLOC_FL_ZERO_RANGE does not fail then: Linux writes zeros. */
+/** The device is probed for this at the start, because FALLOC_FL_ZERO_RANGE does not fail on a
+ * device that cannot erase: Linux writes the zeros itself. */
 static bool device_cannot_erase;
 
 /** What is left to do in a step. STEP_RUNNING is added while a thread writes its zeros. */
@@ -99,8 +100,9 @@ static ssize_t read_direct(void *buf, size_t len, uint64_t offset)
 }
 
 /**
- * The page cache reads up to megabytes as one unit, and fails for all of it if one sector is bad.
- * So this reads within one block behind the cache. It logs a bad block, unless it did so last time.
+ * Reads within one block, bypassing the page cache. The cache reads up to megabytes as one unit,
+ * and fails the whole unit if one sector is bad. A bad block is logged, unless it was also the last
+ * one logged.
  */
 static ssize_t read_block(void *buf, size_t len, uint64_t offset)
 {
@@ -131,7 +133,8 @@ static ssize_t read_block(void *buf, size_t len, uint64_t offset)
 	return -1;
 }
 
-/** Reads as pread() does. What is deferred reads as zeros, whatever the medium still has. */
+/** Reads as pread() does. A range with a deferred erase reads as zeros, whatever is on the
+ * medium. */
 static ssize_t read_part(void *buf, size_t len, uint64_t offset, bool is_direct)
 {
 	const size_t idx = offset / STEP_LEN;

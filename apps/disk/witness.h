@@ -39,7 +39,8 @@ struct cn_witnesses {
 	} slot[CN_WITNESS_SLOTS];
 };
 
-/** In place of a hash. Such a block shows nothing of the volume's age, so it is no witness. */
+/** Stands for the hash of an unreadable block. Such a block cannot show the volume's age, so it is
+ * not used as a witness. */
 #define CN_WITNESS_UNREADABLE UINT64_MAX
 
 /** @return the hash of the volume's CN_WITNESS_BLOCK_LEN bytes at this offset */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds a patience that is unsafe beside the host's sbd. With a disk, a fence is a message that sbd
- * obeys. Without one, the other nodes only wait for a reboot, which a node that returns in time
- * does not make.
+ * Detects a patience that is unsafe with the host's sbd. With a disk, sbd fences a node by a
+ * message on that disk. Without a disk, the other nodes only wait for the watchdog to reboot the
+ * node, and a node that rejoins in time does not reboot.
  */
 #ifndef CN_SBD_H
 #define CN_SBD_H

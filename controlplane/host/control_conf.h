@@ -33,9 +33,10 @@ struct cn_control_conf {
 	const struct cn_conf_env *env;   /**< the host that it was made for */
 	const char *runtime_dir;         /**< of the clients' socket; NULL: there is none */
 	const char *engine_dir;
-	const char *version;                       /**< text for the status page */
-	bool exact_bind;                           /**< the local node was named */
-	bool follows_crash;                        /**< the previous daemon did not stop in order */
+	const char *version; /**< text for the status page */
+	bool exact_bind;     /**< the local node was named */
+	/** The previous daemon did not shut down cleanly. */
+	bool follows_crash;
 	bool (*await_device)(const char *missing); /**< as in struct cn_uplink_want */
 	const struct cn_control_guest *guest;      /**< NULL: the process is the daemon */
 };

@@ -78,7 +78,8 @@ struct cn_frame *cn_open_offer_frame(struct cn_memb *m)
 		return NULL;
 	}
 	f->refs = 1;
-	(void)cn_wire_mcast_encode(&h, f->data, f->len); /* its length is known */
+	/* Cannot fail: the length is known to fit. */
+	(void)cn_wire_mcast_encode(&h, f->data, f->len);
 	cn_frame_fill(f, CN_WIRE_MCAST_LEN, m->offer.frame, m->offer.len);
 	return f;
 }

@@ -22,7 +22,10 @@
 
 #include "controlplane/membership/memb_state.h"
 
-/** The data plane has given m->old up: takes over our offer, if that is open. @role control */
+/**
+ * Takes over our offer, if it is open, once the data plane has handed m->old over.
+ * @role control
+ */
 void cn_open_offer_begin(struct cn_memb *m);
 
 /** @return true if our offer on the old ring, or one that we keep, is still open. @role control */

@@ -114,8 +114,8 @@ static bool weigh_join(struct cn_memb *m)
 }
 
 /** A node that a larger ring has marked failed, as after its leave, waits until that ring has
- * formed. If it gave those nodes up in return, the detector would end each of its rings to try them
- * again. */
+ * formed. If the node marked that ring's members failed in return, the detector would end each of
+ * the node's rings to try those members again. */
 static bool awaits_senders_ring(const struct cn_memb *m)
 {
 	struct cn_proc_set theirs;

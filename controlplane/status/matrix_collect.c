@@ -219,7 +219,8 @@ static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *
 	}
 }
 
-/** A member keeps its vote until the patience ends, but no advice may rely on a silent one. */
+/** Lists the silent members. They keep their votes until the patience ends, but advice to the
+ * operator must not count on them. */
 static void collect_silence(
 	const struct cn_snapshot *snap, uint32_t idx, uint32_t witness, struct cn_status *s)
 {
@@ -259,9 +260,9 @@ static uint8_t flags_of(const struct cn_path *p)
 }
 
 /**
- * A receiver says that it hears a member until the patience ends, but at once that its heartbeat is
- * overdue. That is no evidence if the sender has another interval, or if the intervals are so short
- * that a busy host misses them. The patience is then short too.
+ * A receiver reports a member as heard until the patience ends, but reports an overdue heartbeat at
+ * once. An overdue heartbeat proves no fault if the sender has another interval, or if the
+ * intervals are so short that a busy host misses them. The patience is then short too.
  *
  * @param since updated: from when each snapshot has shown the path so
  */

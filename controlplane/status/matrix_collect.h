@@ -22,7 +22,8 @@ struct cn_matrix_history {
 	cn_ns differs_at[CN_NODES_MAX];
 	cn_ns broken_at[CN_NODES_MAX * CN_NODES_MAX]; /**< only [n * n] are touched */
 	cn_ns poor_at[CN_NODES_MAX * CN_NODES_MAX];   /**< the same, of lossy and slow paths */
-	cn_ns silent_at[CN_NODES_MAX * CN_NODES_MAX]; /**< the same, of overdue heartbeats */
+	/** Since when each path's heartbeat is overdue. */
+	cn_ns silent_at[CN_NODES_MAX * CN_NODES_MAX];
 };
 
 /**

@@ -214,12 +214,12 @@ struct cn_status {
 	struct cn_status_ids unwatched; /**< members whose watcher's probes do not arrive */
 
 	uint32_t is_patience_short;
-	uint32_t is_sbd_watchdog_only; /**< not the daemon's, since sbd may be enabled after it */
+	uint32_t is_sbd_watchdog_only; /**< not set by the daemon, since sbd may be enabled later */
 
 	struct cn_status_ids
 		silent; /**< members that are not heard, and have not been dropped yet */
-	struct cn_status_ids crashed; /**< those of them whose daemon is known to have crashed */
-	uint32_t silent_votes;        /**< their part of `votes` */
+	struct cn_status_ids crashed; /**< silent members whose daemon is known to have crashed */
+	uint32_t silent_votes;        /**< the silent members' part of `votes` */
 	uint32_t watches_all;         /**< all members send heartbeats, so `silent` is complete */
 
 	uint32_t congestion_window; /**< [frames] */

@@ -18,15 +18,15 @@
 #include "dataplane/transport/links.h"
 
 /**
- * A fallback from RDMA's multicast counts after so long. Each connection begins with one, and after
- * an outage only the next probe of the group ends it.
+ * A fallback from RDMA's multicast is reported once it has lasted this long. Each new connection
+ * begins in fallback, and after an outage the fallback lasts until the group's next probe.
  */
 #define CN_STATUS_FALLBACK_LASTING CN_SEC(5)
 
 /** How long an RDMA link has been in fallback. */
 struct cn_fallback_history {
-	cn_ns since;          /**< 0: it is not */
-	uint64_t n_connected; /**< nodes at that time */
+	cn_ns since;          /**< when the fallback began; 0: no fallback */
+	uint64_t n_connected; /**< connected nodes when it began */
 };
 
 /** What the status is made from. The control loop keeps it current; only `links` may be NULL. */

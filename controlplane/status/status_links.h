@@ -45,9 +45,10 @@ struct cn_status_knet_loss {
 	uint8_t is_lossy; /**< pings are lost again and again, not in one outage */
 };
 
-/** An RDMA link whose data lastingly goes by connection, because multicast fails. */
+/** An RDMA link that has sent its data over connections for some time, because multicast fails. */
 struct cn_status_fallback {
-	uint32_t n_nodes;     /**< that get it so; 0: multicast works, and the rest is 0 */
+	/** Nodes that multicast does not reach; if 0, the other fields are 0. */
+	uint32_t n_nodes;
 	uint32_t is_joined;   /**< this node has joined the link's multicast group */
 	uint32_t is_ethernet; /**< RoCE; 0: InfiniBand */
 };

@@ -40,7 +40,7 @@ enum cn_status_peer_flag {
 	/* Release 0.5.0 uses 0x2. */
 	CN_STATUS_PEER_YIELDS = 0x4,         /**< local node: its quorum is suspended for a rival */
 	CN_STATUS_PEER_OTHER_PATIENCE = 0x8, /**< its totem.patience lastingly differs */
-	CN_STATUS_PEER_TIE_BREAKER = 0x10 /**< a member; of two equal sets, the one with it wins */
+	CN_STATUS_PEER_TIE_BREAKER = 0x10    /**< the member that breaks a tie of two equal sets */
 };
 
 /** What the receiver of a path says of its sender. */

@@ -38,10 +38,10 @@ struct cn_core {
 	cn_ns check_at;       /**< next look at the interface while we are alone */
 	cn_ns slot_at;        /**< next look for an idle assembly buffer; CN_NEVER: one is away */
 	cn_ns progress_at;    /**< next run of conf.progress */
-	cn_ns sharing_at;     /**< next review of who shares the ring */
-	uint64_t datagrams;   /**< direct ones, sent and received, at the last review */
-	uint64_t frames;      /**< the same for ordered frames */
-	uint32_t bulk_frames; /**< those between the last two reviews, if a client sends in bulk */
+	cn_ns sharing_at;     /**< next review of the clients' traffic; see sharing.h */
+	uint64_t datagrams;   /**< direct datagrams sent and received, as of the last review */
+	uint64_t frames;      /**< ordered frames sent and received, as of the last review */
+	uint32_t bulk_frames; /**< frames between the last two reviews, if a client sends in bulk */
 	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
 	bool quit;
 	bool sent_burst;  /**< a full one of conf.totem.burst, since stepper.c has last looked */

@@ -8,7 +8,7 @@
 #include "rings/base/bits.h"
 #include "rings/base/packet.h"
 
-/** What received frames leave of a burst [bytes]. */
+/** The part of the burst allowance that received frames never use up [bytes]. */
 #define BURST_LEFT 512u
 
 /** The time that so many bytes take at the pacer's rate, rounded up. */

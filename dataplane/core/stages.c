@@ -14,7 +14,8 @@ static cn_ns read_clock(const struct cn_core *c)
 	return c->reads_clock ? cn_clock_now() : c->now;
 }
 
-/** The histograms may be in no cache, so they are written when the step's messages are out. */
+/** Notes a stage's duration. The histograms may miss the CPU's cache, so they are updated only
+ * after the step's messages have been sent. */
 static void record(struct cn_core *c, enum cn_stage stage, cn_ns duration)
 {
 	c->stages.has_ended[stage] = true;
@@ -80,7 +81,8 @@ CN_NOINLINE uint32_t cn_stages_transmit(struct cn_core *c, uint32_t n)
 	const uint32_t done = c->conf.transport_ops->tx(c->conf.transport, c->outbox, n);
 	const cn_ns after = timed ? read_clock(c) : 0;
 
-	/* A step may pass the token on before it delivers. Slow sending is not slow receiving. */
+	/* A step may pass the token on before it delivers. The time spent in sending must not count
+	 * towards the receive stage. */
 	if (s->receive.state == CN_STAGES_RECEIVE_BEGUN) {
 		s->receive.began += after - before;
 	}

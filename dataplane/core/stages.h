@@ -16,8 +16,8 @@ struct cn_core;
 /** A sample of a frame on its way out. */
 struct cn_stages_send {
 	enum { CN_STAGES_SEND_IDLE, CN_STAGES_SEND_FRAMED, CN_STAGES_SEND_BEGUN } state;
-	uint32_t after_seq; /**< the frame is the first with a higher number */
-	cn_ns began;        /**< CN_STAGES_SEND_BEGUN */
+	uint32_t after_seq; /**< the sampled frame is the first with a higher seq than this */
+	cn_ns began;        /**< start of the sample, in CN_STAGES_SEND_BEGUN */
 };
 
 /** A sample of a received burst. It is HELD if its own step could not deliver all of it. */
@@ -25,8 +25,8 @@ struct cn_stages_receive {
 	enum { CN_STAGES_RECEIVE_IDLE, CN_STAGES_RECEIVE_BEGUN, CN_STAGES_RECEIVE_HELD } state;
 	uint32_t seq; /**< CN_STAGES_RECEIVE_HELD: the newest frame after that step */
 	uint64_t ring_seq;
-	cn_ns began; /**< plus the time that its step has spent in sending */
-	cn_ns due;   /**< of the next sample */
+	cn_ns began; /**< start of the sample, plus the time that its step spent in sending */
+	cn_ns due;   /**< when the next sample is due */
 };
 
 /** All zero at first. */
@@ -34,7 +34,7 @@ struct cn_stages {
 	bool sampling; /**< a sample is under way, or has ended in this step */
 	struct cn_stages_send send;
 	struct cn_stages_receive receive;
-	bool has_ended[CN_STAGE_N]; /**< in this step */
+	bool has_ended[CN_STAGE_N]; /**< the stage's sample has ended in this step */
 	cn_ns duration[CN_STAGE_N]; /**< of those */
 };
 

@@ -32,9 +32,10 @@ struct cn_snapshot_node {
 	uint32_t id;
 	enum cn_node_state state;
 	enum cn_node_end end;
-	bool fresh;              /**< it was heard so lately that it is not about to fall silent */
-	bool rival;              /**< it has been claiming quorum for another ring than ours */
-	bool has_crashed;        /**< as far as is known; a patient ring may still wait for it */
+	bool fresh; /**< it was heard so lately that it is not about to fall silent */
+	bool rival; /**< it has been claiming quorum for another ring than ours */
+	/** Its daemon is known to have crashed; a patient ring may still wait. */
+	bool has_crashed;
 	uint16_t n_watch_probes; /**< that have come from its watcher; wraps */
 	cn_ns unheard_ns;        /**< CN_NODE_HEARD: the age of its last packet */
 	cn_ns lost_at;           /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */

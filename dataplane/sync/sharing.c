@@ -6,12 +6,14 @@
 
 /** Short messages are bulk from this rate on [bytes a millisecond]. */
 #define BULK_RATE 6000u
-/** A flood that slows down for less than this does not become a sender of short messages. */
+/** A client stays a bulk sender for this long after it has slowed down. */
 #define CLIENT_BULK_FOR CN_MS(500)
-/** A long message is seen only when it ends, so the ring stays prepared for the next one. */
+/** The ring expects more bulk data for this long, because a long message is seen only once it has
+ * ended. */
 #define RING_BULK_FOR CN_SEC(10)
-/** Each review that finds short messages protects them for so much longer, up to the limit. So a
- * stray message costs a flood little, and a steady sender is protected through its pauses. */
+/** Each review that finds short messages extends their protection by this time, up to the limit. So
+ * a stray message costs a bulk sender little, and a steady sender stays protected through its
+ * pauses. */
 #define SHORT_FOR     CN_MS(120)
 #define SHORT_FOR_MAX CN_MS(500)
 

@@ -22,11 +22,12 @@
 
 /** All zero at first. */
 struct cn_sharing {
-	uint64_t bytes[CN_SHARING_CLIENTS];   /**< since the last review */
-	cn_ns bulk_until[CN_SHARING_CLIENTS]; /**< the client's short messages do not count */
+	uint64_t bytes[CN_SHARING_CLIENTS];   /**< each client's bytes since the last review */
+	cn_ns bulk_until[CN_SHARING_CLIENTS]; /**< until then, the client is a bulk sender */
 	uint32_t last_bulk;                   /**< the client that has sent in bulk last */
-	cn_ns any_bulk_until;                 /**< the traffic is not light before */
-	cn_ns short_until;                    /**< short messages are expected until then */
+	/** Until then, the traffic does not count as light. */
+	cn_ns any_bulk_until;
+	cn_ns short_until; /**< short messages are expected until then */
 	cn_ns reviewed_at;
 };
 

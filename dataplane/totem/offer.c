@@ -17,8 +17,9 @@ static bool is_up_to_date(const struct cn_totem *t)
 }
 
 /**
- * An older holder would number a SAFE message as AGREED. And an offer takes only the first message
- * of a batch, so the others would need a second round of acknowledgements.
+ * May a SAFE message be offered? Not to a holder of an older release, which would number it as
+ * AGREED. Nor if more messages wait: an offer carries only the first, so the others would need a
+ * second round of acknowledgements.
  */
 static bool may_offer_safe(const struct cn_totem *t)
 {

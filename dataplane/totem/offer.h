@@ -3,10 +3,10 @@
  * Offers: in a hot ring a short message travels with the request for the token. It reaches the
  * holder in one hop, and all other members in two.
  *
- * A frame is still born with its number. A member that has every frame up to s offers its first
- * waiting message as frame s + 1. The holder accepts only if its own number is still s. It then
- * sends the frame to all in that member's name, with the token for that member in the trailer.
- * Otherwise the offer is a plain request, so a late or repeated offer does nothing.
+ * A frame still gets its sequence number when it is made. A member that has every frame up to s
+ * offers its first waiting message as frame s + 1. The holder accepts only if its own number is
+ * still s. It then sends the frame to all in that member's name, with the token for that member in
+ * the trailer. Otherwise the offer is a plain request, so a late or repeated offer does nothing.
  *
  * The message stays in its queue while the offer is *open*, which is until its sender has a frame
  * above s. Since an accepted offer brings the token, no frame can follow it without its sender's

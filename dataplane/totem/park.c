@@ -15,8 +15,9 @@
 
 /** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u
-/** The same for a flood on a slow, shared link. A short message would otherwise wait behind the
- * flood's queue several times, to get the token out of its parking. */
+/** CALM_VISITS for a bulk sender on a slow, shared link. If the token parked sooner, a short
+ * message would wait behind the bulk sender's queue several times before the token rotated
+ * again. */
 #define CALM_VISITS_FLOOD 8u
 
 /** Can the token be parked on this ring? Another member may finish its synchronisation first. */
@@ -216,8 +217,9 @@ static void take_packet(
 	p->rotate |= (m->flags & CN_PARK_ROTATE) != 0;
 	p->due_at = now;
 	cn_park_wanted(t, peer, (m->flags & CN_PARK_WANT) != 0);
-	/* A member that has heard the others may know sooner than we what is stable. If we took
-	 * that from its answer, our own tally would find nothing new, and send no notice. */
+	/* A member that has heard the other members' acknowledgements may know before us which
+	 * frames are stable. If we adopted that from its answer, tally() would find no progress,
+	 * and send no notice. */
 	if ((m->flags & CN_PARK_ACK) == 0 || !cn_instance_has_hot_safe(t)) {
 		cn_park_stable(t, m->stable, now);
 	}
@@ -284,7 +286,8 @@ static CN_NOINLINE enum cn_verdict receive_relayed(
 	return CN_OK;
 }
 
-/** Leaves of another member's acknowledgement to all what is not meant for its target alone. */
+/** Strips another member's acknowledgement to all of the fields that are meant only for its
+ * target. */
 static void overhear(struct cn_park_packet *m)
 {
 	m->target = 0;
@@ -363,7 +366,8 @@ static void take_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, bool as
 	}
 }
 
-/** A new frame that is its holder's acknowledgement, and asks for ours to all. */
+/** Handles a new frame that asks us to acknowledge to all. The frame also counts as the holder's
+ * own acknowledgement. */
 static void take_ask_all(struct cn_totem *t, const struct cn_mcast_hdr *h)
 {
 	struct cn_park_peer *peer = peer_of(t, h->system_from);

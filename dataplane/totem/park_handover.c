@@ -17,7 +17,7 @@
 #define HOT_TURNS_TO_PREDICT 8u
 /** Most bursts that count as one answer. */
 #define ANSWER_BURSTS_MAX 2u
-/** Most frames that a borrower sends unless it floods. */
+/** A borrower that sends more frames than this counts as a bulk sender. */
 #define LOAN_FRAMES_MAX 3u
 /** Retransmissions of a HANDOVER after which its direct path is taken to be broken. */
 #define RETRIES_TO_RELAY 2u
@@ -172,7 +172,8 @@ void cn_park_lend(struct cn_totem *t, cn_ns now)
 	t->stats.token_loans++;
 }
 
-/** The token has come. After a loan, the flood's earlier frames still count against its window. */
+/** Ends a loan when the token returns. The frames that the bulk sender sent before the loan still
+ * count against its window. */
 static void end_loan(struct cn_park *p)
 {
 	const bool was_short = p->seq - p->handover.seq <= LOAN_FRAMES_MAX;
@@ -230,10 +231,13 @@ void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
 }
 
 /**
- * Does the token come back from a turn of a dialogue? Not if the other member had nothing to send.
- * Nor if it sent again and again: then this node is a rare sender, which an offer serves better.
- * A SAFE message that we numbered for it was its turn. Otherwise only one of the two would begin to
- * send the token along, and each message would wait for it half of the time.
+ * Did the other member answer us while it had the token, as in request and reply? Not if it had
+ * nothing to send. Nor if it sent many bursts: then this node is a rare sender, which an offer
+ * serves better.
+ *
+ * A SAFE message that we numbered for that member counts as its answer. Otherwise only one of the
+ * two would begin to pass the token along with its messages, and half of the messages would wait
+ * for the token.
  */
 static bool was_answered(const struct cn_totem *t, const struct cn_park_packet *m)
 {

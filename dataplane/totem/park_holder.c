@@ -98,8 +98,8 @@ static uint32_t burst_of(const struct cn_totem *t)
 }
 
 /**
- * Does the congestion window need a round? A holder without a backlog asks late, which also makes
- * the window grow until the lease's rounds suffice.
+ * Does the congestion window need a round of acknowledgements? A holder without a backlog starts
+ * one later. That also lets the window grow until the rounds that renew the lease suffice.
  */
 static bool is_window_due(const struct cn_totem *t, uint32_t unasked)
 {
@@ -128,7 +128,8 @@ static bool is_round_due(const struct cn_totem *t, cn_ns now)
 /**
  * Are the members to acknowledge a burst with SAFE frames to all? Its last frame then counts as our
  * acknowledgement, so we must have every earlier one, or a member would deliver what we lack. With
- * a backlog our next frame brings the notice, and more acknowledgements would only slow the flood.
+ * a backlog our next frame brings the notice, and more acknowledgements would only slow the bulk
+ * data.
  */
 static bool asks_all(const struct cn_totem *t)
 {
@@ -209,9 +210,10 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 	if (n != 0) {
 		stamp_frames(t, n, now);
 	}
-	/* If round trips outlast the lease, only marked messages are sent, and a new short one
-	 * would wait for a flood's whole queue. So a full window marks again. That idles the path
-	 * for a base round trip, which a long path cannot afford. */
+	/* If round trips outlast the lease, only marked messages are sent, and a new short message
+	 * would wait for a bulk sender's whole queue. So the waiting messages are marked again
+	 * whenever the window is full. That idles the path for a base round trip, which a long path
+	 * cannot afford. */
 	if (!leased && t->congestion.is_shared && n != 0 && room(t) == 0) {
 		p->marked_at = 0;
 	}
@@ -324,11 +326,12 @@ static bool is_idle(const struct cn_totem *t, cn_ns now)
 }
 
 /**
- * Between two bursts, a flood gives way to short messages. It lends the token to a member that
- * asks, which takes three hops in a ring of any size. And it sends nothing in the step in which it
- * last sent or got the token, because the clients' messages come and go only between two steps.
+ * Between two bursts, a bulk sender gives way to short messages. It lends the token to a member
+ * that asks, which takes three hops in a ring of any size. It also sends nothing in the step in
+ * which it last sent or got the token, because the clients' queues are served only between two
+ * steps.
  *
- * @return true if the flood pauses
+ * @return true if the bulk sender pauses
  */
 static CN_NOINLINE bool give_way(struct cn_totem *t, cn_ns now)
 {

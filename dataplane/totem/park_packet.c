@@ -31,7 +31,8 @@ void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t fla
 void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
 {
 	const bool for_all = m->target == 0 || (m->flags & CN_PARK_TO_ALL) != 0;
-	/* Of two members, the target is all the others, and a multicast would cost more. */
+	/* In a ring of two, a unicast to the target reaches all other members, and costs less than
+	 * a multicast. */
 	const bool is_direct = m->target != 0 && (!for_all || t->ring->n_members == 2);
 	struct cn_frame *f;
 
@@ -130,7 +131,8 @@ void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 
 	if (p->ack.to_all) {
 		flags |= CN_PARK_TO_ALL;
-		cn_park_find_stable(t, now); /* ours may be the last that was missing */
+		/* Our own acknowledgement may have been the last one missing. */
+		cn_park_find_stable(t, now);
 		t->stats.acks_to_all++;
 	}
 	cn_park_packet_init(t, p->ack.to, flags, now, &m);
@@ -166,7 +168,8 @@ void cn_park_repair(
 	}
 }
 
-/* Retransmissions count at once, unless the last ones were needless: then only after this. */
+/* A retransmission counts as loss at once, unless the peer's previous ones were needless. It then
+ * counts only when this review has confirmed it. */
 void cn_park_repair_review(struct cn_totem *t, struct cn_park_peer *peer, cn_ns now)
 {
 	uint32_t *counted = &t->congestion.loss.retransmits;

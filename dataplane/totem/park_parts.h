@@ -97,15 +97,15 @@ void cn_park_round_heard(
 static inline void cn_park_peer_has(
 	const struct cn_totem *t, struct cn_park_peer *peer, uint32_t aru)
 {
-	/* Anything outside what is outstanding is old, or a lie. */
+	/* An aru outside the frames in flight is stale or invalid. */
 	if (aru - peer->aru <= t->park.seq - peer->aru) {
 		peer->aru = aru;
 	}
 }
 
 /**
- * Takes the lowest aru that this node knows of the members as stable, and tells nobody. That is
- * right after an acknowledgement to all, from which the others conclude the same.
+ * Marks the frames up to the members' lowest known aru as stable, and sends no notice. After an
+ * acknowledgement to all, none is needed: the other members reach the same result.
  *
  * @role owner of t
  */

@@ -210,9 +210,8 @@ void cn_park_round_heard(
 	bool acks = (m->flags & CN_PARK_ACK) != 0 && m->target != 0;
 
 	cn_park_peer_has(t, peer, m->aru);
-	/* This leaves tally() no notice to send. But in a larger ring so many acknowledgements
-	 * reach so many members that one is often lost, and the notice, one multicast, repairs
-	 * that. */
+	/* After this, tally() has no notice to send. But in a larger ring one of the many
+	 * acknowledgements to all is often lost, and the notice repairs that with one multicast. */
 	if ((m->flags & CN_PARK_TO_ALL) != 0 &&
 		(m->target == 0 || t->ring->n_members <= CN_PARK_ASK_ALL_UNICAST)) {
 		cn_park_find_stable(t, now);

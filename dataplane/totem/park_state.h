@@ -22,11 +22,11 @@ struct cn_park_peer {
 	bool wants;     /**< it has asked for the token */
 
 	/* Whether the frames that it asks for were lost; see cn_park_repair_review(). */
-	bool reorders;       /**< the last ones were only late */
-	uint32_t n_repaired; /**< our retransmissions since then */
-	uint32_t repaired;   /**< the first of those frames */
-	cn_ns repaired_at;   /**< when we retransmitted it */
-	cn_ns least_rtt;     /**< of its acknowledgements; CN_NEVER: none has come */
+	bool reorders;       /**< the last frames that it asked for were late, not lost */
+	uint32_t n_repaired; /**< frames retransmitted for it, and not judged yet */
+	uint32_t repaired;   /**< seq of the first of those retransmitted frames */
+	cn_ns repaired_at;   /**< when frame `repaired` was retransmitted */
+	cn_ns least_rtt;     /**< shortest round trip of its acknowledgements; CN_NEVER: none yet */
 };
 
 /** A round: we ask all members to acknowledge, and it is complete when they have. */
@@ -48,12 +48,13 @@ enum cn_park_state {
 	CN_PARK_HERE       /**< parked here: only this node may number frames */
 };
 
-/** A flood *lends* the token to a member with a short message, and asks for it back at once. */
+/** A bulk sender *lends* the token to a member with a short message, and asks for it back at
+ * once. */
 enum cn_park_loan {
 	CN_LOAN_NONE,
-	CN_LOAN_POSSIBLE, /**< the flood has sent a burst since the token came */
+	CN_LOAN_POSSIBLE, /**< the bulk sender has sent a burst since the token came */
 	CN_LOAN_OUT,
-	CN_LOAN_REFUSED /**< the borrower floods too, and a rotation serves both better */
+	CN_LOAN_REFUSED /**< the borrower sends in bulk too, so the token should rotate */
 };
 
 /** All zero while the token rotates. */
@@ -64,7 +65,7 @@ struct cn_park {
 	uint32_t came_seq; /**< the holder's `seq` when the token came, other than from a loan */
 	cn_ns due_at;      /**< when cn_park_run() has something to do */
 	cn_ns asked_at;    /**< last time that a holder, this node or another, asked all members */
-	bool asked_here;   /**< that was this node, and it has kept the token since */
+	bool asked_here;   /**< this node asked at `asked_at`, and has kept the token since */
 
 	/* Our rounds; park_round.c. */
 	struct cn_park_round open; /**< the oldest that is not complete */
@@ -77,7 +78,7 @@ struct cn_park {
 	cn_ns busy_at;    /**< when we last numbered a frame, or got the token */
 	cn_ns rtt_ns;     /**< to the member that completed the last round */
 	cn_ns timed_at;   /**< when the round began that congestion control times */
-	uint32_t timed_flight; /**< our frames that were in flight then */
+	uint32_t timed_flight; /**< our frames in flight at `timed_at` */
 
 	/* SAFE frames; park_round.c. */
 	bool safe_waits;      /**< one is not stable yet */
@@ -90,7 +91,7 @@ struct cn_park {
 		bool due;
 		bool echoes;                /**< `to` has asked, at `echo` of its clock */
 		bool partial;               /**< the last one listed missing frames */
-		bool to_all;                /**< the last request was a frame that asked for that */
+		bool to_all;                /**< the last request asked us to acknowledge to all */
 		uint32_t to;                /**< node id; 0: none yet */
 		uint32_t echo;              /**< timestamp */
 		uint32_t awaited;           /**< if partial: the last frame that it listed */
@@ -103,10 +104,10 @@ struct cn_park {
 	struct cn_park_retry handover_retry; /**< runs until `handover` is known to have arrived */
 	struct cn_park_packet handover;      /**< the last that we sent */
 	enum cn_park_loan loan;
-	bool left_with_turn;    /**< it left with its target's SAFE message, which was offered */
-	uint32_t former_holder; /**< whom our frames invite to offer; node id */
-	uint32_t bursts;        /**< times that we have sent since the token came */
-	uint32_t other_bursts;  /**< times that others have sent since it left */
+	bool left_with_turn;    /**< the token left with its target's offered SAFE message */
+	uint32_t former_holder; /**< id of the node that our frames invite to offer */
+	uint32_t bursts;        /**< bursts that we have sent since the token came */
+	uint32_t other_bursts;  /**< bursts that others have sent since the token left */
 	uint32_t turns; /**< times in a row that we sent once and handover.target followed */
 };
 

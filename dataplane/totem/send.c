@@ -63,8 +63,8 @@ static CN_ALWAYS_INLINE struct cn_frame *finish_frame(
 
 /** What a burst has found out about the waiting messages. No new ones come while it lasts. */
 struct burst {
-	bool drained;     /**< none is left */
-	bool none_passes; /**< none may pass a half-sent one */
+	bool drained;     /**< no message is left to send */
+	bool none_passes; /**< no waiting message may pass a half-sent one */
 };
 
 /**

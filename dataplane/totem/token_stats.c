@@ -86,9 +86,10 @@ static void note_token(struct cn_totem *t, uint32_t at, cn_ns now)
 }
 
 /*
- * Members tell only the sender what they miss, so only an own round with new frames shows that they
- * receive. A hot ring makes thousands of other rounds in a second, and those would clear any
- * member. They lower the score only as often as the rounds of an idle ring do.
+ * Members report missing frames only to the sender, so only our own round with new frames shows
+ * that they receive. A hot ring makes thousands of other rounds a second, which would clear the
+ * score of any slow member. So those rounds lower the score only at the rate of an idle ring's
+ * rounds.
  */
 void cn_token_stats_parked(struct cn_totem *t, uint32_t holder, cn_ns now)
 {

@@ -53,7 +53,7 @@
 	X(aru_node, "node that does so at more than every fourth visit; 0: none")                \
 	X(rotations, "token visits")                                                             \
 	X(rotation_ns, "time of the last full rotation, or between two rounds [ns]")             \
-	X(token_loans, "hand-overs by which a flood let another member's message pass")          \
+	X(token_loans, "hand-overs by which a bulk sender let another member's message pass")    \
 	X(mcast_interleaved, "frames of short messages that passed a half-sent message")         \
 	X(congestion_window, "frames that may be in flight; 0: no congestion control")           \
 	X(congestion_limit, "its limit: 1 flow control, 2 demand, 3 delay, 4 loss, 5 sharing")   \
@@ -65,8 +65,8 @@
 /** What limits the congestion window: the values of `congestion_limit`. */
 enum cn_window_limit {
 	CN_WINDOW_UNCONTROLLED,
-	CN_WINDOW_FLOW_CONTROL, /**< it has reached the ring's window_size */
-	CN_WINDOW_DEMAND,       /**< nobody has needed more */
+	CN_WINDOW_FLOW_CONTROL, /**< the window has reached the ring's window_size */
+	CN_WINDOW_DEMAND,       /**< no sender has needed a larger window */
 	CN_WINDOW_DELAY,
 	CN_WINDOW_LOSS,
 	CN_WINDOW_SHARING, /**< a hot ring keeps bursts short for other clients */

@@ -12,8 +12,8 @@
 #define CN_LINK_REPORTS_UNREAD 4U
 
 struct cn_link_reports {
-	uint32_t writing; /**< the poll thread's */
-	uint32_t reading; /**< the control thread's */
+	uint32_t writing; /**< index of the poll thread's buffer */
+	uint32_t reading; /**< index of the control thread's buffer */
 	uint32_t spare;   /**< atomic */
 	struct cn_links_report buffer[3];
 };

@@ -329,10 +329,10 @@ uint32_t cn_socket_segment_of(struct mmsghdr *m)
 }
 
 /*
- * Sending and receiving. A lone datagram is mostly one that somebody waits for, so it takes the
- * call for which the kernel copies the least. The calls are libc's, since a preloaded socket
- * library need not replace syscall(). They are cancellation points, so cancellation is deferred:
- * an embedded node whose step ended halfway could be neither polled nor closed.
+ * Sending and receiving. A single datagram is usually latency-critical, so it takes the system call
+ * for which the kernel copies the least. The calls are libc's, since a preloaded socket library
+ * need not replace syscall(). They are cancellation points, so cancellation is deferred: an
+ * embedded node whose step ended halfway could be neither polled nor closed.
  */
 
 /** @return the result of a call for one message, as sendmmsg() and recvmmsg() give it. */

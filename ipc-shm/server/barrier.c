@@ -26,7 +26,7 @@ void cn_barrier_add(struct cn_client *c, uint64_t upto)
 	if (upto <= (n != 0 ? nth(c, n - 1)->upto : c->send)) {
 		return;
 	}
-	/* Barriers of one client with no other ticket between them are one. */
+	/* Two barriers of one client merge if no other ticket lies between them. */
 	if (n == 0 || (nth(c, n - 1)->ticket != d->tickets && n < CN_BARRIERS_MAX)) {
 		nth(c, c->barriers.n++)->ticket = ++d->tickets;
 	}

@@ -14,7 +14,8 @@
 
 #include <stdint.h>
 
-/** A client's further barriers extend its last one, since a call must return in a stalled ring. */
+/** The most barriers of one client. Further ones extend its last barrier, because a call must
+ * return even while the ring stalls. */
 #define CN_BARRIERS_MAX 128u
 #define CN_BARRIER_NONE UINT64_MAX
 
@@ -26,7 +27,7 @@ struct cn_barrier {
 	uint64_t ticket;
 };
 
-/** Those of one client. */
+/** The barriers of one client. */
 struct cn_barriers {
 	uint32_t first;
 	uint32_t n;
@@ -36,7 +37,10 @@ struct cn_barriers {
 
 /** Orders a client's messages before the cursor `upto` ahead of all later ones. @role owner */
 void cn_barrier_add(struct cn_client *c, uint64_t upto);
-/** The same for a call that is answered, and for all clients of its process. @role owner */
+/**
+ * As cn_barrier_add(), for a call that is answered. It applies to all clients of that process.
+ * @role owner
+ */
 void cn_barrier_call(struct cn_client *c, uint64_t upto);
 /** @return the lowest ticket of a barrier that delays others, or CN_BARRIER_NONE @role owner */
 uint64_t cn_barrier_oldest(struct cn_desk *d);

@@ -7,7 +7,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/** Busy polls check the recent senders at this interval, so that a flood cannot starve them. */
+/** Busy polls check the recent senders at this interval, so that a bulk sender cannot starve
+ * them. */
 #define RECENT_INTERVAL CN_US(5)
 /** Few clients use their direct queue. Until one does, that queue is checked at this interval. */
 #define DIRECT_INTERVAL CN_US(100)
@@ -185,7 +186,8 @@ void cn_idle_clients_poll(struct cn_desk *d, bool busy)
 	if (s->recent.n != 0 && (!busy || d->now >= s->recent_due) && poll_recent(d)) {
 		busy = true;
 	}
-	/* The indexes of many parked clients are in no cache, so no request waits for them. */
+	/* Reading the indexes of many parked clients misses the CPU's cache, so a poll that has
+	 * found requests skips that. */
 	if (!busy || s->parked.n <= CN_DESK_PARKED_LOOKS) {
 		poll_parked(d);
 	}

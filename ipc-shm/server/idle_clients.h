@@ -19,7 +19,7 @@
 struct cn_idle_client {
 	const uint64_t *submit; /**< the published index of its submit queue */
 	uint64_t submit_seen;
-	const uint64_t *direct; /**< that of its direct queue; without one, a constant 0 */
+	const uint64_t *direct; /**< the published index of its direct queue, or a constant 0 */
 	uint64_t direct_seen;
 	struct cn_client *c;
 };
@@ -31,11 +31,11 @@ struct cn_idle_set {
 
 struct cn_idle_clients {
 	struct cn_idle_set parked;
-	uint32_t parked_at; /**< the next to be checked */
-	cn_ns parked_since; /**< since when some have not been checked */
+	uint32_t parked_at; /**< index of the next parked client to check */
+	cn_ns parked_since; /**< since when some parked clients have not been checked */
 	struct cn_idle_set recent;
-	cn_ns recent_due; /**< when even a busy poll checks them */
-	cn_ns direct_due; /**< when their unused direct queues are checked */
+	cn_ns recent_due; /**< when even a busy poll checks the recent senders */
+	cn_ns direct_due; /**< when the recent senders' unused direct queues are checked */
 };
 
 /** @param s all zero. @return 0, -ENOMEM. @role control */

@@ -22,7 +22,8 @@ void cn_dpdk_threads_move(const cpu_set_t *cpus)
 		return;
 	}
 	while ((id = cn_thread_names_next(tasks, ANY_THREAD)) != 0) {
-		(void)sched_setaffinity(id, sizeof *cpus, cpus); /* or else it stays */
+		/* On failure the thread keeps its CPUs. */
+		(void)sched_setaffinity(id, sizeof *cpus, cpus);
 	}
 	(void)closedir(tasks); /* only read */
 }

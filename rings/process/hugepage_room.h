@@ -14,8 +14,8 @@
 #define CN_HUGEPAGE_ANY_SIZE UINT64_C(0)
 
 struct cn_hugepage_room {
-	uint64_t sizes;    /**< those that were chosen, and that the limits allow */
-	uint64_t free_mib; /**< on the host, of those sizes, and promised to nobody */
+	uint64_t sizes;    /**< page sizes that were chosen, and that the limits allow */
+	uint64_t free_mib; /**< unreserved free pages of those sizes on the host */
 	/** If that is too little: the value of vm.nr_hugepages that would do, and their size. */
 	uint64_t advised_pages, page_kib;
 	/** If that setting would not help: the cause and the remedy. Otherwise empty. */

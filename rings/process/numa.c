@@ -64,7 +64,7 @@ int cn_numa_node_of(const cpu_set_t *cpus)
 	return CN_NUMA_NONE;
 }
 
-/** @return the mode of the calling thread's policy; the default if the kernel does not tell */
+/** @return the mode of the calling thread's policy; the default mode if the call fails */
 static int get_policy(cpu_set_t *nodes)
 {
 	int mode = MPOL_DEFAULT;
@@ -78,7 +78,8 @@ int cn_numa_prefer(int node)
 {
 	cpu_set_t nodes;
 
-	/* The mode is no evidence of anybody's choice: DPDK's start leaves MPOL_LOCAL behind. */
+	/* The mode does not show that anybody chose a policy: DPDK's start leaves MPOL_LOCAL
+	 * behind. */
 	(void)get_policy(&nodes);
 	if (CPU_COUNT(&nodes) != 0) {
 		return 0;

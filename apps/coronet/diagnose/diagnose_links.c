@@ -32,7 +32,8 @@ bool cn_diagnose_links_any_lossy(const struct cn_status *s)
 	return any;
 }
 
-/** A node that stalls or is down answers no pings on any link, so no link is to blame. */
+/** A node that stalls or is down answers no pings on any link, so its links are not reported as
+ * faulty. */
 static bool is_unresponsive(const struct cn_status *s, const struct cn_status_node *n)
 {
 	bool answers = false;

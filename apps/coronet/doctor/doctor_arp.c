@@ -16,8 +16,8 @@ enum { ARP_ADDRESS, ARP_FLAGS = 2, ARP_DEVICE = 5, ARP_COLUMNS };
 struct search {
 	const struct cn_doctor *x;
 	const struct cn_doctor_rdma_link *link;
-	uint32_t network, mask;  /**< of the link, in network order; mask 0: not known */
-	char other[IF_NAMESIZE]; /**< that answers for the link; empty: none */
+	uint32_t network, mask;  /**< the link's network, in network order; mask 0: not known */
+	char other[IF_NAMESIZE]; /**< an interface that answers ARP for the link; empty: none */
 };
 
 /** Calls `visit` for the rows of a table in /proc/net that have n columns or more. */
@@ -100,7 +100,8 @@ static void find_same_subnet(struct search *s, char *const *route)
 	}
 }
 
-/** An interface that answers a request keeps its sender as a neighbour, whatever the subnet. */
+/** Finds the link's peers among another interface's neighbours. An interface that answers an ARP
+ * request records its sender as a neighbour, whatever the subnet. */
 static void find_stray_neighbour(struct search *s, char *const *entry)
 {
 	struct in_addr a;

@@ -9,7 +9,7 @@
 #include "controlplane/config/conf.h"
 
 /**
- * Fills the patient's poll threads and hugepages.
+ * Fills in the poll threads and hugepages that the checked node needs.
  *
  * @param names holds the cards' addresses, and must last as long as the patient
  * @role any

@@ -11,11 +11,11 @@
 
 /** The least MTUs over all links [bytes]. */
 struct cn_doctor_mtus {
-	uint32_t paths;   /**< 0: one is not known */
+	uint32_t paths;   /**< smallest path MTU; 0: a path's MTU is not known */
 	uint32_t ports;   /**< dpdk.port.mtu; UINT32_MAX without DPDK */
-	uint32_t headers; /**< of IP and UDP; the longest */
+	uint32_t headers; /**< length of the longest IP and UDP headers */
 	uint32_t frames;  /**< the MTU for which frames are made */
-	bool has_room;    /**< every path takes longer frames than those */
+	bool has_room;    /**< every path carries longer frames than `frames` allows */
 	bool lacks_jumbo; /**< some path takes no jumbo frames */
 };
 

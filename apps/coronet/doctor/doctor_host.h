@@ -44,8 +44,8 @@ struct cn_doctor_rdma;
 struct cn_doctor_patient {
 	const char *root;         /**< where proc, sys and dev are: "" on a host */
 	uint32_t hugepages_mib;   /**< hugepages that are to be free [MiB]; 0: none are needed */
-	uint64_t dpdk_page_sizes; /**< those that DPDK can use, as in hugepage_room.h */
-	bool hugepages_required;  /**< without them the daemon does not start */
+	uint64_t dpdk_page_sizes; /**< page sizes that DPDK can use; see hugepage_room.h */
+	bool hugepages_required;  /**< the daemon does not start without hugepages */
 	uint32_t dpdk_memory_mib;
 	struct cn_doctor_process process;
 	const struct cn_doctor_rdma *rdma; /**< NULL: the transport is another */

@@ -15,9 +15,8 @@
 struct cn_doctor_rdma {
 	const struct cn_conf_rdma *conf;
 	struct cn_doctor_rdma_link {
-		union cn_conf_sockaddr
-			address;             /**< of this node; family 0: there is no such link */
-		char interface[IF_NAMESIZE]; /**< that has it; empty: none */
+		union cn_conf_sockaddr address; /**< this node's address; family 0: no such link */
+		char interface[IF_NAMESIZE];    /**< the interface with that address; empty: none */
 	} link[CN_CONF_PORTS];
 	char no_module[512]; /**< why the transport cannot be loaded; empty: it can */
 };

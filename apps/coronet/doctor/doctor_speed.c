@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The advice on speed; see doctor_speed.h. Each function returns whether its subject is missing,
- * and then has filled the advice.
+ * The advice on speed; see doctor_speed.h. Each function checks one optimisation. If the node lacks
+ * it, the function fills in the advice and returns true.
  */
 #include "apps/coronet/doctor/doctor_speed.h"
 
@@ -12,14 +12,14 @@
 #include <stdarg.h>
 #include <string.h>
 
-/** The interface's MTU for jumbo frames, and the one that gives RoCE its longest [bytes]. */
+/** The interface's MTU for jumbo frames, and for RoCE's largest MTU [bytes]. */
 #define JUMBO_MTU 9000u
 #define ROCE_MTU  4200u
 
 struct node {
 	const struct cn_conf *conf;
 	const struct cn_doctor_speed_host *host;
-	struct cn_doctor_patient tuned; /**< as it would be with hugepages */
+	struct cn_doctor_patient tuned; /**< the node's needs if it used hugepages */
 };
 
 /** Appends to the setting. */
@@ -90,7 +90,8 @@ static bool gcm(const struct node *n, struct cn_doctor_advice *a)
 	return !n->conf->crypto_gcm && strcmp(n->conf->totem.crypto_cipher, "none") != 0;
 }
 
-/** The free pages alone would mislead, because a daemon that has its pages may have left none. */
+/** Advises hugepages. The count of free pages alone would mislead, because a daemon that uses
+ * hugepages may have taken them all. */
 static bool hugepages(const struct node *n, struct cn_doctor_advice *a)
 {
 	const struct cn_conf *c = n->conf;

@@ -9,7 +9,7 @@
 #include "apps/coronet/doctor/doctor_frames.h"
 #include "apps/coronet/doctor/doctor_host.h"
 
-/** The kinds of advice that there are. */
+/** The number of kinds of advice. */
 #define CN_DOCTOR_ADVICE_KINDS 5u
 
 /** What has been seen of the node, beside its configuration. */
@@ -20,9 +20,9 @@ struct cn_doctor_speed_host {
 	struct cn_doctor_mtus mtus;
 };
 
-/** One thing that is missing. The texts have no full stop. */
+/** One optimisation that the node lacks. The texts have no full stop. */
 struct cn_doctor_advice {
-	const char *kind; /**< for programs */
+	const char *kind; /**< machine-readable name of the advice */
 	const char *seen;
 	char setting[CN_DOCTOR_LINE];
 	const char *price;

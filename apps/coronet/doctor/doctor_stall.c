@@ -12,8 +12,10 @@
 /** The watchdog has 60 s. The rest is left for its last update, and for the new ring to form. */
 #define STALL_MAX_MS 48000
 
-/** @return the highest token_coefficient with which two of Corosync's patiences stay within the
- * limit; negative if there is none */
+/**
+ * @return the highest token_coefficient with which twice Corosync's patience stays within
+ * STALL_MAX_MS; negative if there is none
+ */
 static int64_t fitting_coefficient(const struct cn_conf *c)
 {
 	const struct cn_conf_detector *d = &c->detector;

@@ -35,7 +35,8 @@ struct options {
 	char **names; /**< [n_names] of the nodes */
 };
 
-/** `--wait 3` reads as three seconds. Scripts rely on its meaning, so that is only pointed out. */
+/** `--wait 3` looks like three seconds, but names node 3. Scripts rely on that, so the command only
+ * prints a hint. */
 static void explain_number_after_wait(const char *next)
 {
 	uint64_t number;
@@ -132,7 +133,8 @@ static bool watch(struct cn_stop_question *q, FILE *out, enum cn_stop_answer *re
 	cn_ns give_up_at = cn_clock_now() + ATTEMPT_MAX;
 	cn_ns since = 0;
 	uint64_t changed_at = 0;
-	/* Kept until a ring is steady, because one that forms no longer lists those it drops. */
+	/* The silent members are remembered until a ring is stable, because a ring that is forming
+	 * no longer lists the members that it drops. */
 	struct cn_status_ids silent = {0};
 	struct cn_status_ids crashed = {0};
 

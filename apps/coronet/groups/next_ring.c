@@ -7,7 +7,8 @@
 #include "dataplane/detector/choice/clique.h"
 #include "rings/base/ids.h"
 
-/** A path works unless the status says otherwise, as it cannot of a member without heartbeats. */
+/** A path is assumed to work unless the status shows a fault. The status shows none for a member
+ * without heartbeats. */
 static bool hears(const struct cn_status *s, uint32_t receiver, uint32_t sender)
 {
 	const uint32_t *id = s->members.id;

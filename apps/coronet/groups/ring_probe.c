@@ -65,6 +65,6 @@ cs_error_t cn_ring_probe(cn_ns timeout)
 	group.length = (uint32_t)snprintf(
 		group.value, sizeof group.value, "coronet.probe.%d.%x", getpid(), (unsigned)now);
 	err = exchange(handle, &group, now + timeout);
-	(void)cpg_finalize(handle); /* the answer is there */
+	(void)cpg_finalize(handle); /* the probe's result is already known */
 	return err;
 }

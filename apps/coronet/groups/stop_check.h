@@ -11,10 +11,11 @@
 enum cn_stop_answer { CN_STOP_YES, CN_STOP_UNKNOWN, CN_STOP_NO };
 
 struct cn_stop_question {
-	struct cn_status_ids nodes;   /**< to be stopped */
-	uint32_t votes[CN_NODES_MAX]; /**< of each member, as in the status; all 0 without quorum */
-	uint32_t device_votes;        /**< of the quorum device, where it votes */
-	uint64_t since_ns; /**< earlier reports do not count: their replicas may hang by now */
+	struct cn_status_ids nodes; /**< to be stopped */
+	/** Each member's votes, in the status's order; all 0 without quorum. */
+	uint32_t votes[CN_NODES_MAX];
+	uint32_t device_votes; /**< the quorum device's votes, if it casts any */
+	uint64_t since_ns;     /**< earlier reports do not count: their replicas may hang by now */
 };
 
 /**
@@ -30,9 +31,9 @@ enum cn_stop_answer cn_stop_check(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out);
 
 /**
- * The answer while no ring is steady, so that no replica reports. It is never yes.
+ * Answers while the ring keeps changing and no replica can report. The answer is never yes.
  *
- * @param silent  the members that have failed meanwhile
+ * @param silent the members that have failed meanwhile
  * @param crashed those of them whose daemon is known to have crashed
  * @return no, if a member has failed that is not to be stopped; else unknown
  * @role any

@@ -12,11 +12,11 @@
 
 /** What has come of the request so far. */
 enum echo {
-	UNSENT, /**< it waits for the first view, or for a report of its addressee */
+	UNSENT, /**< not sent before the first view, or before the addressee's report */
 	ALONE,  /**< the group has no other member */
 	SILENCE,
 	REPLIED,
-	REPEATED /**< since the last reply */
+	REPEATED /**< sent again since the last reply */
 };
 
 static cs_error_t send_request(coronet_group_t handle, const struct cn_durable_request *request)
@@ -35,7 +35,8 @@ static bool is_report_of(const struct coronet_event *event, uint32_t id)
 {
 	struct cn_replica_report report;
 
-	/* A report from node 0 is only what the daemon remembers. */
+	/* A report from node 0 is the daemon's cached copy, and does not show that the replica
+	 * runs. */
 	return event->type == CN_GROUP_EVENT_KIND + CN_NATIVE_KIND_REPORT &&
 	       event->sender.node != 0 &&
 	       cn_replica_report_decode(event->data, event->len, &report) && report.id == id;
@@ -85,7 +86,7 @@ static cs_error_t pursue(struct cn_replica_inquiry *inquiry, coronet_group_t gro
 	return err;
 }
 
-/** Says why no reply has settled the request, and whether it can have an effect all the same. */
+/** Prints why the request got no final reply, and whether it may still take effect. */
 static void explain(const struct cn_replica_inquiry *inquiry, enum echo echo)
 {
 	const char *name = inquiry->args->target;

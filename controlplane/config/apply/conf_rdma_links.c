@@ -56,8 +56,8 @@ bool cn_conf_rdma_links_check(struct cn_conf_job *j)
 	return j->d->n_errors == n_errors;
 }
 
-/* RDMA's datagrams have no port number. Where the fabrics meet, only the group tells the links'
- * multicasts apart. */
+/* RDMA's datagrams have no port number. If both links share a fabric, only their multicast groups
+ * tell their datagrams apart. */
 void cn_conf_rdma_links_check_groups(struct cn_conf_job *j)
 {
 	const struct cn_conf_link *link = j->c->link;

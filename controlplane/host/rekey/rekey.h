@@ -52,7 +52,7 @@ struct cn_rekey {
 	uint64_t epoch;               /**< same */
 	struct cn_crypto_key *sealer; /**< the control thread's copy of the key that is sent with */
 	struct cn_crypto_key *next;   /**< same, of the installed key */
-	/** Same, of the key before the switch, while the phase is CN_KEYRING_SWITCHED. */
+	/** The control thread's copy of the old key, while the phase is CN_KEYRING_SWITCHED. */
 	struct cn_crypto_key *previous;
 	bool has_offer;
 	struct cn_rekey_pair offer; /**< from the last reload, until it is installed */

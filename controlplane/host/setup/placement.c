@@ -12,10 +12,10 @@
 #include <errno.h>
 #include <string.h>
 
-/** What taskset or systemd gave the process, before an application pinned any thread. */
+/** The CPUs that taskset or systemd gave the process, before the application pinned any thread. */
 static cpu_set_t initial_cpus;
 
-/** @param thread 0: the caller. @return an empty set if the kernel does not tell */
+/** @param thread 0: the caller. @return the thread's CPUs; an empty set on failure */
 static cpu_set_t cpus_of(pid_t thread)
 {
 	cpu_set_t cpus;
@@ -52,7 +52,8 @@ static cpu_set_t poll_cores(const struct cn_conf *conf, uint32_t n_threads)
 	return cpus;
 }
 
-/** An application's own CPUs count first, since its file may have been written for daemons. */
+/** Chooses the NUMA node. An application's own CPUs take precedence over `poll_core`, since the
+ * configuration may have been written for daemons. */
 static void place_memory(const struct cn_conf *conf, bool is_embedded)
 {
 	const cpu_set_t opener = cpus_of(0);
@@ -101,9 +102,10 @@ static bool leave(const cpu_set_t *cpus)
 }
 
 /**
- * Threads that are confined to the CPU of a real-time poll loop never run, and the ring drops their
- * node. A pinned opener that is not real-time may yet move elsewhere to poll, so its CPU stays in.
- * Each move that fails leaves the thread where it was.
+ * Moves the calling thread off the application's poll CPU. A thread that is confined to the CPU of
+ * a real-time poll loop never runs, and the ring would drop the node. If the thread that opens the
+ * node is pinned but not real-time, it may poll elsewhere later, so its CPU stays allowed. A move
+ * that fails leaves the thread where it was.
  */
 static void move_from_application(void)
 {

@@ -27,9 +27,9 @@ static bool is_other_member(const struct cn_status *s, uint32_t id)
 }
 
 /**
- * A member that has switched to a new key before this node would drop a probe under the old one,
- * and up to release 0.8.0 also log it.
- * A change that waits for a member has no such member, and may last.
+ * Is this node about to switch keys? A member that has switched already would drop a probe under
+ * the old key, and up to release 0.8.0 also log it. While a key change still waits for some member,
+ * nobody has switched, and that wait may be long.
  */
 static bool is_about_to_switch(const struct cn_rekey *keys)
 {

@@ -13,8 +13,9 @@
 #define QUIET_INTERVALS 3u
 #define MOST_INTERVALS  30u
 
-/** A daemon accepts nobody during its start delay (rejoin.h), and ours merges with nobody. If a
- * batch counted from the first heartbeats, it would close before any of its daemons could join. */
+/** Can the node join our ring yet? During its start delay (rejoin.h) a daemon accepts no other
+ * node, and that holds for this daemon too. If a batch began with the first heartbeats, it would
+ * close before any of its daemons could join. */
 static bool can_join(const struct cn_detector *d, uint32_t idx)
 {
 	if (cn_detector_is_patient(d) && cn_rejoin_delay(d) != 0) {

@@ -175,9 +175,14 @@ static bool rejoins_at_once(const struct cn_detector *d, const struct cn_detecto
 	return cn_detector_is_patient(d) && (cn_lease_is_left_behind(node) || node->chosen);
 }
 
-/** A hold-down is a partition, and must not give the held nodes a quorum of their own. A node that
- * may be being fenced is spared only on its own word, since its early return could content sbd.
- * Corosync cannot give that word, and a hold-down would prolong its second quorum. */
+/**
+ * Is the node exempt from a hold-down? A hold-down is a partition, and must not give the held nodes
+ * a quorum of their own.
+ *
+ * A node that may be being fenced is exempt only if it announces quorum itself, since after an
+ * early return sbd might not reboot it. Corosync announces nothing, so it is exempt too: a
+ * hold-down would prolong its second quorum.
+ */
 static bool is_contender(const struct cn_detector *d, const struct cn_detector_node *node)
 {
 	return d->rule.contested && (!is_fencing_ring(d) || node->kind == CN_KIND_CLASSIC ||

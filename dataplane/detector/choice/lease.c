@@ -406,11 +406,13 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 }
 
 /*
- * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us, by
- * its own word or an outsider's. Otherwise we would keep our old quorum for as long as we gather.
+ * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us, as
+ * that member or an outsider reports. Otherwise we would keep our old quorum for as long as we
+ * gather.
  *
- * FORCED_QUORUM. That outsider must have decided on a ring with a member and without us. Votes set
- * by hand give outsiders a quorum too, and a ring of one would stay withdrawn beside it for ever.
+ * FORCED_QUORUM. That outsider must have decided on a ring that has one of our members and not us.
+ * Votes set by hand also give outsiders a quorum, and beside such a quorum a ring of one would stay
+ * withdrawn for ever.
  */
 static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
 {

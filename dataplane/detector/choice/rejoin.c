@@ -43,8 +43,9 @@ void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now)
 	}
 }
 
-/* If Corosync gathers already when this daemon starts, its consensus timeout may end at any moment.
- * The link delay would then get a node dropped that Corosync keeps. */
+/* If Corosync is already in GATHER when this daemon starts, its consensus timeout may expire at any
+ * moment. Waiting for the link delay would then get this node dropped where a Corosync node would
+ * stay a member. */
 void cn_rejoin_on_join(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_rejoin *r = &d->rejoin;

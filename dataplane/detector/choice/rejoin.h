@@ -8,8 +8,9 @@
  * that file can be lost, a peer that still waits for the predecessor.
  *
  * Otherwise it is the start delay, which Corosync's knet links need to come up. A node that was
- * dropped, and returned sooner than on Corosync, could content its sbd while it is being fenced.
- * One that returned later could still be missing when a rolling restart stops the next node.
+ * dropped, and returned sooner than on Corosync, could look healthy to its sbd, which would then
+ * not reboot it although it is being fenced. One that returned later could still be missing when a
+ * rolling restart stops the next node.
  */
 #ifndef CN_REJOIN_H
 #define CN_REJOIN_H
@@ -27,8 +28,8 @@ struct cn_rejoin {
 	bool is_mistaken; /**< a peer has taken this daemon for its predecessor */
 	bool is_late;     /**< Corosync's consensus timeout began before this daemon */
 	bool awaited;     /**< this node proposes only itself */
-	bool expected;    /**< peers still have that ring */
-	bool is_new;      /**< it is awaited, or has been alone and suspended ever since */
+	bool expected;    /**< peers still have the ring `ring_seq` */
+	bool is_new;      /**< `awaited`, or this node has been alone and suspended since then */
 };
 
 /** The first heartbeat that this daemon has had from a node is in the matrix. @role owner */

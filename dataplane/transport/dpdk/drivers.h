@@ -26,7 +26,8 @@ struct cn_dpdk_driver {
 	bool fixed_scatter;
 	/** While the receive interrupt is masked, packets appear only in groups of four. */
 	bool needs_interrupt;
-	/** Once started, it refuses FEC while its link is down. ice forgets FEC at its start. */
+	/** Once started, the driver refuses FEC while the link is down. ice, in contrast, forgets
+	 * FEC at its start. */
 	bool fec_before_start;
 	bool always_negotiates; /**< it accepts RTE_ETH_LINK_SPEED_FIXED, and ignores it */
 };

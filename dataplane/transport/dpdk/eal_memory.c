@@ -21,7 +21,7 @@
 #define TEXT_LEN 512u
 
 static char lack[TEXT_LEN];
-/** DPDK is started on hugepages in spite of that lack. */
+/** DPDK is started on hugepages although too few seem to be free; see `lack`. */
 static bool is_attempt;
 static uint64_t chosen_sizes;
 

@@ -28,7 +28,10 @@ int cn_eal_memory_node(const struct cn_dpdk_conf *conf);
 /** @return why the last choice found too few hugepages, with the remedy; static. @role control */
 const char *cn_eal_memory_lack(void);
 
-/** Appends that to errbuf[errlen], if DPDK was asked for them all the same. @role control */
+/**
+ * Appends cn_eal_memory_lack() to errbuf[errlen], if DPDK was started on hugepages despite it.
+ * @role control
+ */
 void cn_eal_memory_explain_attempt(char *errbuf, uint32_t errlen);
 
 /**

@@ -71,7 +71,7 @@ enum cn_rdma_form cn_rdma_auth_group_form(const struct cn_transport *t);
 
 /** Shows the control thread what is in effect for each peer. @role data */
 void cn_rdma_auth_publish(struct cn_transport *t);
-/** The same for one peer, as entry idx of the list. @role data */
+/** As cn_rdma_auth_publish(), for the one peer that is entry idx of the list. @role data */
 void cn_rdma_auth_publish_peer(struct cn_transport *t, uint32_t idx, const struct cn_rdma_peer *p);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Asks the host for the class of data; see rdma_class.h. configfs shows the default only to root,
- * and only while a folder for the device exists. So it is read from a route to the own address,
- * which needs no peer and sends nothing.
+ * and only while a folder for the device exists. So the default is read from a route to this node's
+ * own address, which needs no peer and sends nothing.
  */
 #include "dataplane/transport/rdma/rdma_class.h"
 

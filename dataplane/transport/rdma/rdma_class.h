@@ -10,7 +10,7 @@
 #include "dataplane/transport/rdma/rdma.h"
 
 /**
- * Sets the port's `route`. If the host does not tell, that stays as it was.
+ * Sets the port's `route`. If the lookup fails, `route` is unchanged.
  *
  * @param local address of this node
  * @return 0, also for a port that is not RoCE; -errno

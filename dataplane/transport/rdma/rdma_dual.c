@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The transport interface over two rails; see rdma_dual.h.
+ * The transport interface over two links; see rdma_dual.h.
  */
 #include "dataplane/transport/rdma/rdma_dual.h"
 
@@ -28,7 +28,7 @@ static const struct cn_rdma_dual *const_dual_of(const struct cn_transport *t)
 
 /* Opening and closing. */
 
-/** @return the settings of one rail, with the node list of link 0; they point to *ret_port */
+/** @return the settings of one link, with the node list of link 0; they point to *ret_port */
 static struct cn_transport_conf rail_conf(
 	const struct cn_transport_conf *conf, uint32_t rail, struct cn_rdma_conf *ret_port)
 {
@@ -89,8 +89,9 @@ static int open_ports(const struct cn_transport_conf *conf, char *errbuf, uint32
 	return 0;
 }
 
-/** Takes a step of the start with each open port. A card that refuses it is treated like a missing
- * one. Too little locked memory is a wrong setting instead, which must not cost the standby. */
+/** Runs one step of the start on each open port. A card that refuses the step is treated like a
+ * missing one. Too little locked memory fails the start instead: that is a wrong setting, and the
+ * node must not run without its standby link because of it. */
 static int prepare_ports(
 	int (*step)(struct cn_rdma_port *, char *, uint32_t), char *errbuf, uint32_t errlen)
 {
@@ -192,7 +193,7 @@ static int dual_open(const struct cn_transport_conf *conf, struct cn_transport *
 	return 0;
 }
 
-/** Any frame may have to be sent again on the other rail, so the smaller limits hold. */
+/** Any frame may have to be retransmitted on the other link, so the smaller limits hold. */
 static void dual_caps(const struct cn_transport *t, struct cn_transport_caps *ret)
 {
 	const struct cn_rdma_dual *d = const_dual_of(t);
@@ -238,7 +239,7 @@ static uint32_t dual_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t 
 	cn_ns now = cn_rdma_dual_now(d);
 	uint32_t n = cn_rdma_rx(d->rail[d->first], ret, max);
 
-	d->first = 1 - d->first; /* a flood on one rail must not starve the other */
+	d->first = 1 - d->first; /* a busy link must not starve the other */
 	n += cn_rdma_rx(d->rail[d->first], ret + n, max - n);
 	if (now >= d->review_at) {
 		cn_rdma_routes_review(d, now);
@@ -276,7 +277,7 @@ static bool is_connected(struct cn_transport *rail, uint32_t node)
 	return rail->up && p != NULL && p->link != NULL;
 }
 
-/** Only the end of its last connection says anything about a node. */
+/** A node counts as lost only when its last connection has ended. */
 static uint32_t dual_lost(struct cn_transport *t, uint32_t *ret, uint32_t max)
 {
 	struct cn_rdma_dual *d = cn_rdma_dual_of(t);
@@ -315,7 +316,7 @@ static cn_ns dual_wait_max(const struct cn_transport *t)
 	return at == CN_NEVER ? CN_NEVER : at - cn_ns_min(at, cn_rdma_dual_now(d));
 }
 
-/* What it shows. */
+/* Statistics and reports. */
 
 static bool dual_links_changed(struct cn_transport *t)
 {

@@ -8,8 +8,9 @@
 #include "dataplane/transport/rdma/rdma_routes.h"
 #include "dataplane/transport/vital.h"
 
-/** Ordered frames are requested again, and other packets repeat themselves. A lost token would
- * stop the ring for a quarter of its timeout. */
+/** Keeps a copy of a token, HOLD CANCEL or PARK packet for a failover. A lost token would stop the
+ * ring for a quarter of its timeout. Other packets need no copy: ordered frames are requested
+ * again, and the rest are sent repeatedly. */
 static void keep(struct cn_rdma_dual *d, const struct cn_tx *tx, cn_ns now)
 {
 	const struct cn_frame *f = tx->frame;
@@ -34,14 +35,14 @@ void cn_rdma_dual_tx_repeat(struct cn_rdma_dual *d, uint32_t rail, uint32_t node
 			.data = k->bytes, .len = k->len, .total = k->len, .home = CN_PLANE_CONTROL};
 
 		if (k->len != 0 && k->at >= since && (k->to == node || k->to == CN_TO_ALL)) {
-			/* Without room, the ring's own timeout repeats it. */
+			/* If the queue is full, the ring's own timeout retransmits the packet. */
 			(void)cn_rdma_tx(
 				d->rail[rail], &(struct cn_tx){.frame = &f, .to = node}, 1);
 		}
 	}
 }
 
-/** @return the rails that a frame takes, at least one */
+/** @return the links that a frame takes, at least one */
 static uint32_t rails_for(struct cn_rdma_dual *d, const struct cn_tx *tx)
 {
 	const struct cn_frame *f = tx->frame;
@@ -51,8 +52,8 @@ static uint32_t rails_for(struct cn_rdma_dual *d, const struct cn_tx *tx)
 		const struct cn_rdma_route *r = cn_rdma_routes_find(d, tx->to);
 
 		if (r == NULL) {
-			/* Rail 0 loops a frame to this node back, and counts one to an unknown
-			 * node as dropped. */
+			/* Link 0 loops a frame to this node back, and counts one to an unknown node
+			 * as dropped. */
 			return 1U << 0;
 		}
 		/* A node is lost only if it is silent on both links. */
@@ -65,7 +66,10 @@ static uint32_t rails_for(struct cn_rdma_dual *d, const struct cn_tx *tx)
 	return rails != 0 ? rails : 1;
 }
 
-/** A rail that is full loses the frame, so that it cannot hold up the other. @return as tx() */
+/**
+ * A link whose queue is full drops the frame, so that it cannot delay the other.
+ * @return as tx()
+ */
 static uint32_t send_on_both(struct cn_rdma_dual *d, const struct cn_tx *tx)
 {
 	struct cn_tx copy = *tx;
@@ -100,7 +104,7 @@ uint32_t cn_rdma_dual_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_
 	struct cn_rdma_dual *d = cn_rdma_dual_of(t);
 	uint32_t at = 0;
 
-	/* Consecutive frames of one rail are posted together. */
+	/* Consecutive frames of one link are posted together. */
 	for (uint32_t end = 0; at == end && at < n;) {
 		uint32_t rails = rails_for(d, &tx[end++]);
 
@@ -117,7 +121,7 @@ uint32_t cn_rdma_dual_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_
 	return at;
 }
 
-/** A burst takes one rail, also while neither answers. @param r NULL: an unknown node */
+/** A burst takes one link, also while neither answers. @param r NULL: an unknown node */
 static uint32_t direct_rail(const struct cn_rdma_route *r)
 {
 	return r != NULL && (r->rails & 2) != 0 && ((r->rails & 1) == 0 || r->path[0].serial == 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sending with two links: each frame takes the rails of its receivers' routes.
+ * Sending with two links: each frame takes the links of its receivers' routes.
  */
 #ifndef CN_RDMA_DUAL_TX_H
 #define CN_RDMA_DUAL_TX_H
@@ -15,7 +15,7 @@ uint32_t cn_rdma_dual_tx_direct(struct cn_transport *t, const struct cn_burst *b
 struct cn_room cn_rdma_dual_tx_direct_room(
 	struct cn_transport *t, const struct cn_burst *b, uint32_t to);
 
-/** Repeats on a rail the kept packets for a node, from `since` on. @role data */
+/** Repeats on a link the kept packets for a node, from `since` on. @role data */
 void cn_rdma_dual_tx_repeat(struct cn_rdma_dual *d, uint32_t rail, uint32_t node, cn_ns since);
 
 #endif

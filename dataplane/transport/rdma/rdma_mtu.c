@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-/** Pieces cannot be shorter, so a connection whose packets are no longer is not searched. */
+/** The shortest fragment. A connection whose packets are no longer than this needs no search. */
 #define PIECE_MIN CN_RDMA_HELLO_ELEM_MIN
 /** The largest MTU that a port can have [bytes]. */
 #define MTU_MAX 4096u
@@ -55,7 +55,8 @@ static void distrust(struct cn_transport *t, struct cn_rdma_link *l)
 	begin(t, l);
 }
 
-/** The narrow port may be our own. Long frames now take all connections, and would end those. */
+/** Puts the wider paths in doubt once one path is found narrow, since the narrow port may be our
+ * own. Long frames now take all connections, and one that is too long would end its connection. */
 static void distrust_wider(struct cn_transport *t, uint32_t narrow)
 {
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
@@ -107,7 +108,8 @@ void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node)
 	}
 }
 
-/** Without heartbeats or pings, searches of sound paths would be much of an idle node's traffic. */
+/** Is the path searched periodically? Without heartbeats or pings, searches of healthy paths would
+ * be much of an idle node's traffic. */
 static bool is_checked_when_idle(const struct cn_transport *t, const struct cn_rdma_peer *p)
 {
 	return t->conf.detector || t->dual != NULL || p->narrow != 0 ||

@@ -2,9 +2,10 @@
 /*
  * Searches the MTU of the path to a peer, which a switch may make smaller than both ports'.
  *
- * A round is a long probe (rdma_prober.h) and a question on the connection, whose answer names the
- * longest probe that has arrived. The card repeats both words, so a round needs no timer. A search
- * runs on each new connection, every CN_RDMA_MTU_INTERVAL, and while the ring misses frames.
+ * A round is a long probe (rdma_prober.h) and a query on the connection, whose answer names the
+ * longest probe that has arrived. The card retransmits query and answer, so a round needs no timer.
+ * A search runs on each new connection, every CN_RDMA_MTU_INTERVAL, and while the ring misses
+ * frames.
  *
  * A connection's path MTU cannot change, and a packet that is too long would end it. So until the
  * first search has ended, and on a narrow path, each of its messages is one packet that fits.
@@ -22,7 +23,10 @@ static inline uint32_t cn_rdma_mtu_of(const struct cn_transport *t, const struct
 	return CN_MIN(p->narrow != 0 ? p->narrow : p->mtu, t->face.mtu);
 }
 
-/** @return the same, but no more than any path carries until the first search ends. @role data */
+/**
+ * @return as cn_rdma_mtu_of(), but only what every path carries until the first search has ended.
+ * @role data
+ */
 static inline uint32_t cn_rdma_mtu_safe(const struct cn_transport *t, const struct cn_rdma_peer *p)
 {
 	uint32_t mtu = cn_rdma_mtu_of(t, p);
@@ -43,18 +47,28 @@ void cn_rdma_mtu_start(struct cn_transport *t, struct cn_rdma_link *l);
 /** Searches the path to a node, or to CN_TO_ALL, again, unless its search runs. @role data */
 void cn_rdma_mtu_check(struct cn_transport *t, uint32_t node);
 
-/** Begins the periodic searches. A search that runs begins anew, since it waits for ever if a
- * sealed word of it was dropped.
- * @role data */
+/**
+ * Begins the periodic searches. A running search restarts, since it would wait for ever if one of
+ * its sealed control words had been dropped.
+ * @role data
+ */
 void cn_rdma_mtu_restart(struct cn_transport *t);
 
 /** The manager gives the buffer of a long probe back. @role data */
 void cn_rdma_mtu_take_probed(struct cn_transport *t, struct cn_rdma_buf *b);
 
-/** Sends what the searches in both directions owe a connected peer, if it can. @role data */
+/**
+ * Sends the control words that are due to a connected peer, for the searches in both directions, if
+ * the queue has space.
+ * @role data
+ */
 void cn_rdma_mtu_send(struct cn_transport *t, struct cn_rdma_peer *p);
 
-/** Takes a word of a main connection. @return false: it is none of a search. @role data */
+/**
+ * Handles a control word of a main connection.
+ * @return false: it belongs to no search.
+ * @role data
+ */
 CN_MUST_CHECK bool cn_rdma_mtu_take_word(
 	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Pings and the choice of rails; see rdma_routes.h.
+ * Pings and the choice of links; see rdma_routes.h.
  */
 #include "dataplane/transport/rdma/rdma_routes.h"
 
@@ -13,15 +13,17 @@
 #include <string.h>
 
 /**
- * A path has failed if only the other one has answered for so long. The card repeats lost pings, so
- * outages that the connection survives would otherwise never hold a link down.
+ * A path has failed once only the other path has answered for this long. The card retransmits lost
+ * pings, so an outage that the connection survives would otherwise never cause a hold-down.
  */
 #define AVOIDED_MAX CN_MS(100)
 /** A path that has failed beside a working one is held down for pong_count ping intervals. */
 #define TIMING .ping_interval_ns = CN_MS(200), .ping_timeout_ns = CN_SEC(1), .pong_count = 10
-/** On a link that is up and has lost nothing lately, one in so many pings has a numbered probe. */
+/** On a link that is up and has lost nothing lately, only one ping in this many has a numbered
+ * probe. */
 #define PINGS_A_PROBE 8U
-/** Each rail's group is probed so often, and a peer is unheard after so many in a row are lost. */
+/** Each link's multicast group is probed at this interval. A peer's multicast counts as failed
+ * after the given number of losses in a row. */
 #define GROUP_INTERVAL CN_SEC(2)
 #define GROUP_MISSES   2U
 
@@ -114,7 +116,8 @@ static void probe_group(struct cn_rdma_dual *d, uint32_t rail)
 	}
 }
 
-/** The next pong settles lost probes as it would lost pings. */
+/** Counts a gap in the numbered probes. The next pong accounts for lost probes as for lost
+ * pings. */
 static void count_gap(struct cn_knet_link *state, uint32_t n_lost)
 {
 	for (uint32_t i = 0; i < CN_MIN(n_lost, CN_KNET_LOSS_HISTORY); i++) {
@@ -122,7 +125,8 @@ static void count_gap(struct cn_knet_link *state, uint32_t n_lost)
 	}
 }
 
-/** The peer has probed the group. On a link that loses unicast too, a miss proves nothing. */
+/** Checks whether the peer's multicast probe has arrived. On a link that loses unicast too, a
+ * missing probe does not show that multicast fails. */
 static void judge_group(struct cn_transport *t, struct cn_rdma_path *p, bool loses)
 {
 	bool missed = !p->peer->heard && !loses && t->group != NULL && t->port->multicast;
@@ -153,7 +157,7 @@ void cn_rdma_routes_take_probe(
 	p->probing.has_received = true;
 	if (n_lost != 0) {
 		count_gap(state, n_lost);
-		/* If the word finds no room, the peer only learns of the loss later. */
+		/* If the send queue is full, the peer only learns of the loss later. */
 		if (cn_rdma_tx_word(t, p->peer->link, CN_RDMA_WORD_GAP | n_lost)) {
 			cn_rdma_tx_flush(t);
 		}
@@ -168,7 +172,7 @@ void cn_rdma_routes_take_probe(
 static void send_word(
 	struct cn_transport *t, struct cn_rdma_link *l, uint32_t word, struct cn_link_counters *c)
 {
-	cn_rdma_auth_update_sessions(t); /* a standby rail may send nothing else */
+	cn_rdma_auth_update_sessions(t); /* a standby link may send nothing else */
 	if (cn_rdma_tx_word(t, l, word)) {
 		c->tx_packets++;
 		c->tx_bytes += sizeof word;

@@ -173,8 +173,9 @@ void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *
 }
 
 /**
- * The peers forget a verdict only when its replica answers the request. Otherwise a command that
- * fails, because that replica is stopped, would let it serve a wrong state at its next start.
+ * The peers forget that a replica differs only when that replica answers the request to trust it.
+ * Otherwise a command that fails, because the replica is stopped, would still let it serve a wrong
+ * state at its next start.
  */
 void cn_durable_on_trust_reply(struct cn_durable *d, const struct cn_durable_msg *m)
 {

@@ -27,10 +27,13 @@ uint32_t cn_durable_wrong_states(const struct cn_durable *d);
  */
 void cn_durable_fitness_start(struct cn_durable *d);
 
-/** Forgets what was found against this replica, if the request names it. @role owner */
+/** Clears the finding that this replica differs, if the request to trust names it. @role owner */
 void cn_durable_on_trust(struct cn_durable *d, const struct cn_durable_request *request);
 
-/** Forgets the verdict on a peer, if its UPGRADE_REPLY answers such a request. @role owner */
+/**
+ * Clears the finding that a peer differs, if its UPGRADE_REPLY answers a request to trust it.
+ * @role owner
+ */
 void cn_durable_on_trust_reply(struct cn_durable *d, const struct cn_durable_msg *m);
 
 /** Judges this replica. @role owner */

@@ -12,7 +12,8 @@
 #define BACKOFF_DOUBLINGS 6u
 /** With own_state, a log of so many times `log_min` without a snapshot is a warning. */
 #define UNSTORED_FACTOR 16u
-/** A disk is slow after so many slow syncs in a row, if a peer's is so many times faster. */
+/** A disk is slow after SLOW_SYNCS slow syncs in a row, if a peer's disk is faster by the factor
+ * below. */
 #define SLOW_SYNCS  5u
 #define SLOW_FACTOR 4u
 

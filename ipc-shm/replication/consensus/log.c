@@ -416,9 +416,10 @@ static void update_state(struct cn_durable *d)
 }
 
 /**
- * A replica that restarts applies its log once a new epoch has committed, which takes appends.
- * Without room for those it applies what it knows to be committed, so that a snapshot can come
- * first. Otherwise each restart in a shortage would let the log take more of the snapshot's room.
+ * A restarted replica normally applies its log once a new epoch has committed, which needs appends.
+ * If the disk has no space for those, it applies the entries that it knows to be committed, so that
+ * a snapshot can come first. Otherwise each restart during a shortage would let the log take more
+ * of the space that the snapshot needs.
  */
 static void release_committed(struct cn_durable *d)
 {

@@ -36,8 +36,9 @@ struct cn_durable_reports {
 struct cn_durable_health {
 	cn_ns busy_since; /**< the disk began the oldest open request */
 	cn_ns sync_ns;
-	cn_ns last_sync_ns;    /**< of an append or a check, without the time of other requests */
-	uint64_t n_slow_syncs; /**< in a row, up to that one */
+	/** Last sync of an append or a check, without other requests' time. */
+	cn_ns last_sync_ns;
+	uint64_t n_slow_syncs;    /**< slow syncs in a row, up to and including the last */
 	uint64_t checked_appends; /**< the count of appends at the last check of the files */
 	uint64_t overdue;         /**< committed for so long that every copy must have it */
 	uint64_t next_overdue;    /**< the same from `next_at` on */

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Only a snapshot lets the log be trimmed, so a log that has taken the snapshot's room can never be
- * freed. When room gets short, the snapshot is therefore taken early, and the log shares out what
- * is left over the time that the snapshot takes. The commits slow down with the majority's logs,
- * and the writers get backpressure. With room to spare, nothing here has an effect.
+ * Only a snapshot lets the log be trimmed, so a log that has taken the disk space for the snapshot
+ * can never be freed. When space gets short, the snapshot is therefore taken early, and appends are
+ * paced so that the remaining space lasts until the snapshot is complete. Commits slow down with
+ * the majority's logs, and the writers get backpressure. With space to spare, nothing here has an
+ * effect.
  *
- * While other files leave no room for a snapshot, the log goes on only as far as a snapshot will
- * fit once they are gone. Otherwise a passing shortage would stop the group for good.
+ * While other files leave no space for a snapshot, the log grows only so far that a snapshot will
+ * fit once those files are gone. Otherwise a temporary shortage would stop the group for good.
  */
 #include "ipc-shm/replication/consensus/room.h"
 
@@ -57,8 +58,9 @@ bool cn_durable_room_fits_snapshot(const struct cn_durable *d)
 }
 
 /**
- * Whether a snapshot will fit when a shortage ends. Nothing tells how much room comes back, so it
- * must fit both the disk as it was at the last snapshot, and a disk of the size in the manual.
+ * Will a snapshot fit when a shortage ends? It is unknown how much space will be freed. So the
+ * snapshot must fit both the disk as it was at the last snapshot, and a disk of the size that the
+ * manual recommends.
  */
 static bool fits_after_shortage(const struct cn_durable *d)
 {
@@ -77,8 +79,9 @@ static bool shortage_stops_log(const struct cn_durable *d)
 }
 
 /*
- * A start during a shortage cannot see the disk's usual capacity, and would stop the log at once.
- * The stored one may be outdated, so it is good only for `log_min` more log, which counts twice.
+ * A replica that starts during a shortage cannot see the disk's usual capacity, and would stop the
+ * log at once. So it uses the stored capacity. That may be outdated, so it allows only `log_min`
+ * more log, which counts twice.
  */
 void cn_durable_room_load(struct cn_durable *d, uint64_t capacity, uint64_t stored)
 {
@@ -106,8 +109,9 @@ void cn_durable_room_note_full(struct cn_durable *d)
 }
 
 /*
- * A failed snapshot shows a shortage only until the room is back, or it would stop a later donor's
- * log. The free space does not show a quota: that failure counts while the snapshot is retried.
+ * A failed snapshot indicates a shortage only until the space is back; otherwise it would stop the
+ * log when this replica is a donor later. The free space does not show a quota, so a failure at a
+ * quota counts for as long as the snapshot is retried.
  */
 void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
 {
@@ -124,10 +128,11 @@ void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity)
 }
 
 /*
- * An attempt that fails fills the file system for all its users. So the next one needs more room
- * than it has written, or than it began with, which is less if the file system compresses. Writes
- * may have shrunk the state, so a segment of them earns another attempt, and so does the last one
- * before the log stops. These lengths do not show every cause of a failure, so the bar expires.
+ * A failed snapshot fills the file system for all its users. So a retry needs more free space than
+ * the failed attempt wrote, or than that attempt began with, which is less if the file system
+ * compresses. Writes may have shrunk the state, so a retry is also allowed after a segment of
+ * writes, and after the last write before the log stops. These lengths do not explain every
+ * failure, so the ban on retries expires.
  */
 bool cn_durable_room_bars_retry(const struct cn_durable *d)
 {

@@ -15,13 +15,15 @@ struct cn_durable_room {
 	cn_ns stalls_at; /**< while an append waits: when that becomes a stall; else 0 */
 	bool is_stalled;
 	uint64_t least; /**< the next snapshot needs more, by one that has met a full disk; or 0 */
-	uint64_t retry_len;       /**< just above its free space; 0 once another has begun */
-	uint64_t capacity;        /**< as the store has last reported it */
-	uint64_t former_capacity; /**< at the last snapshot, or as the start has estimated it */
-	uint64_t need;            /**< its expected length */
-	uint64_t copied;          /**< of that */
-	uint64_t budget;          /**< for the log, until it is whole */
-	uint64_t appended;        /**< of that */
+	/** Just above that attempt's free space; 0 once another has begun. */
+	uint64_t retry_len;
+	uint64_t capacity; /**< the directory's capacity, as the store last reported it */
+	/** Capacity at the last snapshot, or as estimated at the start. */
+	uint64_t former_capacity;
+	uint64_t need;     /**< expected length of the snapshot */
+	uint64_t copied;   /**< of that */
+	uint64_t budget;   /**< what the log may grow by until the snapshot is complete */
+	uint64_t appended; /**< of that */
 };
 
 /** The directory is loaded; `stored` is the capacity in its snapshot, or 0. @role owner */
@@ -30,13 +32,16 @@ void cn_durable_room_load(struct cn_durable *d, uint64_t capacity, uint64_t stor
 /** A snapshot begins, for the disk or a peer, or from a peer. @role owner */
 void cn_durable_room_begin(struct cn_durable *d);
 
-/** The own snapshot has met a full disk or quota. @role owner */
+/** Records that this replica's own snapshot has failed on a full disk or quota. @role owner */
 void cn_durable_room_note_full(struct cn_durable *d);
 
 /** The store has reported its capacity [bytes]. @role owner */
 void cn_durable_room_note_capacity(struct cn_durable *d, uint64_t capacity);
 
-/** @return whether the own snapshot would only fail as the last attempt has. @role owner */
+/**
+ * @return whether a retry of this replica's own snapshot would fail like the last attempt.
+ * @role owner
+ */
 bool cn_durable_room_bars_retry(const struct cn_durable *d);
 
 /** Notes whether the next append is waiting for a snapshot. @role owner */

@@ -29,7 +29,7 @@ struct cn_durable_peer {
 	bool has_upgrades;  /**< likewise */
 	bool has_fitness;   /**< likewise */
 	struct cn_durable_record record;
-	uint64_t trust_nonce; /**< of a request to trust it that it has yet to answer; or 0 */
+	uint64_t trust_nonce; /**< nonce of a request to trust this peer, until it answers; or 0 */
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;
 	struct cn_durable_pull pull;
@@ -209,8 +209,8 @@ struct cn_durable_snapshot {
 	/** The unfinished file. */
 	enum { CN_FILE_NONE, CN_FILE_OPEN, CN_FILE_WHOLE, CN_FILE_ABANDONED } file;
 	bool received;
-	bool full;     /**< a received one has met a full disk, and no room has come since */
-	bool is_stuck; /**< the disk or the program has failed one, and that may still hold */
+	bool full;     /**< a received snapshot has filled the disk, and no space was freed since */
+	bool is_stuck; /**< the disk or the program has failed a snapshot, and may do so again */
 	bool yielded;  /**< an own one has given way to a peer's, and none was taken since */
 	struct cn_snapshot_info info;
 	uint64_t info_len;       /**< `applied_len` at that snapshot, */

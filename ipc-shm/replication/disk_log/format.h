@@ -64,7 +64,8 @@ struct cn_file_header {
 		} segment;
 		struct {
 			struct cn_snapshot_info snapshot;
-			uint64_t capacity; /**< of the directory when it began; 0: not known */
+			/** The directory's capacity when the snapshot began; 0: not known. */
+			uint64_t capacity;
 		};
 		uint8_t room[312];
 	};

@@ -86,12 +86,13 @@ struct cn_store_found {
 	bool salvaged; /**< by the option `salvage_len`; `snapshot` has yet to be stored */
 	struct cn_snapshot_info snapshot; /**< zero without one */
 	uint64_t snapshot_len;            /**< of its file [bytes] */
-	uint64_t snapshot_capacity;       /**< as it was stored with that; or 0 */
-	uint64_t first;                   /**< lowest index in the log; last.index + 1 if none */
-	struct cn_log_point last;         /**< the last entry, or else the snapshot's point */
-	uint64_t log_len;                 /**< of the entries after the snapshot [bytes] */
-	uint64_t padding;                 /**< what their batches take beyond that [bytes] */
-	struct cn_voters voters;          /**< the latest: an entry's, the snapshot's or founders */
+	/** The capacity that was stored with the snapshot; or 0. */
+	uint64_t snapshot_capacity;
+	uint64_t first;                 /**< lowest index in the log; last.index + 1 if none */
+	struct cn_log_point last;       /**< the last entry, or else the snapshot's point */
+	uint64_t log_len;               /**< of the entries after the snapshot [bytes] */
+	uint64_t padding;               /**< what their batches take beyond that [bytes] */
+	struct cn_voters voters;        /**< the latest: an entry's, the snapshot's or founders */
 	struct cn_voters voters_before; /**< if an entry named `voters`: the previous; else equal */
 	/** The latest epochs that begin after the snapshot, oldest first. */
 	struct cn_epoch_start epochs[CN_STORE_EPOCHS_MAX];

@@ -298,7 +298,8 @@ void cn_service_listener_describe(
 			       l->keys.certificate_fault[0] != '\0' || l->keys.is_forbidden;
 
 	cn_server_describe(&l->server, &ret->service);
-	/* A slow disk only costs time, so its warning hides none of the following. */
+	/* A slow disk only costs time, so each of the following warnings takes precedence over
+	 * it. */
 	if (ret->warning != CN_WARNING_NONE && ret->warning != CN_WARNING_SLOW_DISK &&
 		!(is_minor && is_urgent)) {
 		return;

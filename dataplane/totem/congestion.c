@@ -10,13 +10,13 @@
  * traffic can lengthen the round trip, and must not starve the ring. */
 #define VISIT_MIN  17u
 #define VISITS_MIN 3u
-/** The 2 ms of a long path, for one hop. */
+/** A hop that takes longer makes the path long: half of the round trip of 2 ms. */
 #define HOP_LONG CN_MS(1)
 /** From this base on, the search for a smaller window costs more than an overflow. */
 #define BASE_VERY_LONG CN_MS(10)
-/** What members that sleep add to a hop. */
+/** The wake-up time that a sleeping member adds to a hop. */
 #define HOP_NOISE CN_US(250)
-/** A larger rise of the base has to last for so many round trips, or for so long. */
+/** A jump of the base counts once it has lasted for this many round trips, or for this long. */
 #define JUMP_SAMPLES 8u
 #define JUMP_TIME    CN_MS(100)
 /** A drain idles the path for a few base round trips, and so comes once in this many of them. */
@@ -31,25 +31,25 @@
 struct sample {
 	cn_ns rtt;
 	uint32_t hops;
-	uint32_t flight; /**< frames that were sent in it */
-	uint32_t ahead;  /**< frames that the path has surely carried in it */
-	uint32_t most;   /**< most that the window may grow to */
+	uint32_t flight; /**< frames that were sent in the round trip */
+	uint32_t ahead;  /**< frames that the path has surely carried in that time */
+	uint32_t most;   /**< upper bound of the window's growth [frames] */
 	bool is_rotation;
 	bool is_empty;  /**< no member has sent more than one frame */
-	bool timed_out; /**< it includes a retransmit timeout */
+	bool timed_out; /**< `rtt` includes a retransmit timeout */
 };
 
-/** How much a flood may delay others. */
+/** How much a bulk sender may delay other clients. */
 struct policy {
 	cn_ns queueing;
-	uint32_t least_bases; /**< the shortest round trip that it aims at [bases] */
-	uint32_t floor;       /**< of the window [frames] */
-	uint32_t visit_floor; /**< of a visit, and what counts as a flood */
+	uint32_t least_bases; /**< lower bound of the target round trip [bases] */
+	uint32_t floor;       /**< the smallest window [frames] */
+	uint32_t visit_floor; /**< the smallest visit, and the least that counts as bulk data */
 	uint32_t decay;       /**< a slow round trip takes one in so many frames off the window */
 	enum cn_window_limit limit;
 };
 
-/** Floods alone get a queue that outlasts a receiver's wait for its CPU. */
+/** Without short messages, bulk data gets a queue that outlasts a receiver's wait for its CPU. */
 static const struct policy alone = {CN_MS(10), 4, VISIT_MIN, VISIT_MIN, 8, CN_WINDOW_DELAY};
 static const struct policy shared = {CN_US(750), 4, VISIT_MIN, VISIT_MIN, 4, CN_WINDOW_DELAY};
 static const struct policy shared_hot = {CN_US(10), 0, 8, 4, 4, CN_WINDOW_SHARING};
@@ -134,7 +134,7 @@ void cn_totem_traffic(struct cn_totem *t, enum cn_traffic traffic)
 	if (!has_changed || t->ring == NULL || !is_on(t)) {
 		return;
 	}
-	/* Only a flood can raise the window, so an old loss would hold back the next one. */
+	/* Only bulk data raises the window, so an old loss would slow the next bulk sender. */
 	if (traffic == CN_TRAFFIC_LIGHT && !t->congestion.is_loaded) {
 		forget_loss(t);
 	}
@@ -171,8 +171,8 @@ static void update_base(struct cn_congestion *c, const struct sample *s, uint32_
 	c->base_hop = c->base_hop != 0 ? cn_ns_min(c->base_hop, most) : hop;
 	c->n_late = s->is_rotation == c->was_rotation ? c->n_late : 0;
 	c->was_rotation = s->is_rotation;
-	/* Release 0.8.0 ends a drain too early to confirm a jump, and the old base would starve us.
-	 */
+	/* A member of release 0.8.0 ends a drain too early to confirm a jump. With the old base,
+	 * our window would stay too small for the longer path. */
 	if (!s->is_empty && c->n_late >= 2 && c->rotation_drains) {
 		c->base_hop = cn_ns_min(c->late_hop, most);
 	}
@@ -184,7 +184,7 @@ static void update_base(struct cn_congestion *c, const struct sample *s, uint32_
 
 		/* A distance delays all answers alike, and a wait for a CPU does not. */
 		c->is_long_path |= c->worst_hop < c->late_hop + c->late_hop / 2;
-		c->rotation_drains &= !is_jump; /* or it would go on to confirm the next one */
+		c->rotation_drains &= !is_jump; /* one drain confirms only one jump */
 		c->base_hop = c->late_hop;
 		c->round_base = s->is_rotation ? c->round_base : ROUND_HOPS * c->late_hop;
 		c->n_late = 0;
@@ -235,8 +235,8 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 }
 
 /**
- * Does the fixed window overflow a buffer? Then much is lost from a flood's start on; heavy loss
- * that begins later has another cause, as has background loss.
+ * Does the fixed window overflow a buffer? Then many frames are lost as soon as the bulk data
+ * starts. Heavy loss that begins later has another cause, as has background loss.
  */
 static bool overflows_long_path(const struct cn_totem *t)
 {
@@ -365,8 +365,8 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 }
 
 /**
- * Our part of a window is our part of the frames that wait at all members. Beside a flood's backlog
- * that would give a single message one frame a visit, so an equal part is the least.
+ * Our share of a window is our share of the frames that wait at all members. Beside a bulk sender's
+ * backlog a single message would get one frame a visit, so an equal share is the lower bound.
  */
 static uint32_t share_of(const struct cn_ring *r, const struct cn_token *tok, uint32_t window)
 {

@@ -8,8 +8,8 @@
  *
  *     window = rate * max(2 * base + queueing, 4 * base)
  *
- * - `base` is the round trip of the empty path. A flood never shows it, and a path can change, so
- *   floods *drain* the path now and then: they send single frames for a few round trips.
+ * - `base` is the round trip of the empty path. Bulk data hides it, and a path can change, so bulk
+ *   senders *drain* the path now and then: they send single frames for a few round trips.
  * - `queueing` is 10 us to 10 ms, by who else uses the ring.
  * - A turn of the token can idle the path for one base, so four keep most of the rate. A hot ring
  *   with short messages does without that term.
@@ -30,7 +30,7 @@
 #include "dataplane/totem/totem.h"
 
 /** What a frame of a rotating token announces in `node_id`, from the lowest bit: its sender's
- * `base_hop`, whether its path is long, and the window to which loss limits its flood, or 0. */
+ * `base_hop`, whether its path is long, and the window that loss allows it, or 0. */
 #define CN_ANNOUNCED_NS           256u
 #define CN_ANNOUNCED_HOP          0x7ffffu
 #define CN_ANNOUNCED_LONG         0x80000u
@@ -42,32 +42,32 @@ struct cn_congestion {
 	uint32_t window; /**< frames that may be in flight */
 	uint32_t burst;  /**< frames that it sends at once */
 	bool is_shared;  /**< the queues are kept short for other clients' short messages */
-	bool parks_late; /**< a slow link is shared, where a rotation costs a flood little */
-	bool gives_way;  /**< a flood also pauses for each of those, since a hop costs little */
+	bool parks_late; /**< a slow link is shared, so the token keeps rotating for longer */
+	bool gives_way;  /**< the ring is hot, so bulk data pauses for each short message */
 
 	uint32_t delay_window; /**< frames that the formula allows */
 	struct cn_congestion_loss loss;
 	cn_ns round_base;  /**< the base of a round; 0: not measured yet */
 	cn_ns base_hop;    /**< the newest base of a round or a rotation, divided by its hops */
-	cn_ns late_hop;    /**< the least of the last `n_late` samples, divided in the same way */
-	cn_ns worst_hop;   /**< the greatest of them that had no timeout */
+	cn_ns late_hop;    /**< the shortest of the last `n_late` samples, for one hop */
+	cn_ns worst_hop;   /**< the longest of those samples that had no timeout */
 	uint32_t n_late;   /**< samples in a row on an empty path since the base was set */
 	bool was_rotation; /**< those samples were rotations, not rounds */
 	bool is_long_path;
-	bool has_overflowed; /**< the fixed window did, and loss has limited the window since */
-	cn_ns loaded_rtt;    /**< of the round trips that carried a flood, smoothed */
-	bool is_loaded;      /**< the last round trip carried a flood */
-	bool has_queued;     /**< the last flood built a queue; only for the status */
+	bool has_overflowed; /**< the fixed window overflowed a buffer, and loss still limits it */
+	cn_ns loaded_rtt;    /**< smoothed time of the round trips that carried bulk data */
+	bool is_loaded;      /**< the last round trip carried bulk data */
+	bool has_queued;     /**< the last bulk data built a queue; only for the status */
 
 	/* The rotating token. */
 	uint32_t sent;         /**< frames of our last visit */
 	uint32_t last_flight;  /**< frames of all members in the last rotation */
 	uint32_t duplicates;   /**< frames that have arrived twice since our last visit */
-	uint32_t heard_window; /**< the smallest that they have announced since then */
+	uint32_t heard_window; /**< the smallest window announced since our last visit */
 	bool rotation_drains;  /**< our last visit drained the path */
 
 	/* The parked token. */
-	uint32_t loaded_rounds; /**< rounds behind a flood since the path was last empty */
+	uint32_t loaded_rounds; /**< rounds with bulk data since the path was last empty */
 	uint32_t drain_rounds;  /**< rounds that still have to find the path empty */
 };
 

@@ -41,7 +41,7 @@ static CN_NOINLINE void activate(struct cn_totem *t, uint32_t token_seq, cn_ns n
 	t->park = (struct cn_park){.state = CN_PARK_ELSEWHERE, .seq = r->high_seq, .due_at = now};
 	t->park.asked_at = now;
 	for (uint32_t i = 0; i < r->n_members; i++) {
-		t->park_peers[i] = (struct cn_park_peer){.aru = r->stable, .least_rtt = CN_NEVER};
+		t->park_peers[i] = (struct cn_park_peer){.aru = r->stable};
 	}
 	cn_park_safe(t, r->high_seq); /* any frame of the last rotation may be */
 }
@@ -225,7 +225,7 @@ static void take_packet(
 	}
 	cn_park_round_heard(t, peer, m, now);
 	if (m->n_missing != 0) {
-		cn_park_repair(t, peer, m, now);
+		cn_park_repair(t, m, now);
 	}
 	if ((m->flags & CN_PARK_HANDOVER) != 0) {
 		cn_park_accept(t, m, now);

@@ -145,8 +145,7 @@ void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 	repeat_if_partial(t, now);
 }
 
-void cn_park_repair(
-	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now)
+void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
 {
 	struct cn_window *w = &t->ring->win;
 	/* A retransmission goes to all, so it also serves the others that ask at the same time. */
@@ -159,30 +158,7 @@ void cn_park_repair(
 		if (f != NULL) {
 			t->ops->tx(t->env, f, CN_TO_ALL);
 			t->stats.mcast_retx++;
-			t->congestion.loss.retransmits += !peer->reorders;
-			if (peer->n_repaired++ == 0) {
-				peer->repaired = m->missing[i];
-				peer->repaired_at = now;
-			}
+			t->congestion.loss.retransmits++;
 		}
-	}
-}
-
-/* A retransmission counts as loss at once, unless the peer's previous ones were needless. It then
- * counts only when this review has confirmed it. */
-void cn_park_repair_review(struct cn_totem *t, struct cn_park_peer *peer, cn_ns now)
-{
-	uint32_t *counted = &t->congestion.loss.retransmits;
-	/* A near member of a ring with two sites answers much sooner than a round ends. */
-	const cn_ns rtt = cn_ns_min(peer->least_rtt, t->congestion.round_base);
-
-	if (now - peer->repaired_at >= rtt / 4 * 3) {
-		*counted += peer->reorders ? peer->n_repaired : 0;
-		peer->reorders = false;
-		peer->n_repaired = 0;
-	} else if (cn_seq_lte(peer->repaired, peer->aru)) {
-		*counted -= peer->reorders ? 0 : CN_MIN(*counted, peer->n_repaired);
-		peer->reorders = true;
-		peer->n_repaired = 0;
 	}
 }

@@ -193,18 +193,7 @@ static inline bool cn_park_ack_is_due(const struct cn_totem *t)
 void cn_park_ack_send(struct cn_totem *t, cn_ns now);
 
 /** Retransmits the frames that a packet lists as missing, at least one. @role owner of t */
-void cn_park_repair(
-	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now);
-
-/**
- * Finds out from a peer's new aru whether the frames that we have retransmitted for it were lost.
- * A request for acknowledgements can overtake frames, as on RDMA, and the peer then lists them as
- * missing. If that counted as loss, the congestion window would collapse on a sound path. They were
- * only late if the peer has them well before our copies can have arrived.
- *
- * @role owner of t
- */
-void cn_park_repair_review(struct cn_totem *t, struct cn_park_peer *peer, cn_ns now);
+void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
 
 /* park_timers.c */
 

@@ -218,10 +218,6 @@ void cn_park_round_heard(
 	}
 	if (acks) {
 		peer->acked_at = CN_MAX(peer->acked_at, cn_park_stamp_time(m->echo, now));
-		peer->least_rtt = cn_ns_min(peer->least_rtt, now - peer->acked_at);
-	}
-	if (peer->n_repaired != 0) {
-		cn_park_repair_review(t, peer, now);
 	}
 	if (m->target != 0 && tally(t, now) && acks) {
 		cn_park_measure(t, now - peer->acked_at);

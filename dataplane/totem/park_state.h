@@ -20,13 +20,6 @@ struct cn_park_peer {
 	uint32_t stamp; /**< its clock in the last packet that we got from it */
 	uint32_t aru;   /**< it has all frames up to here */
 	bool wants;     /**< it has asked for the token */
-
-	/* Whether the frames that it asks for were lost; see cn_park_repair_review(). */
-	bool reorders;       /**< the last frames that it asked for were late, not lost */
-	uint32_t n_repaired; /**< frames retransmitted for it, and not judged yet */
-	uint32_t repaired;   /**< seq of the first of those retransmitted frames */
-	cn_ns repaired_at;   /**< when frame `repaired` was retransmitted */
-	cn_ns least_rtt;     /**< shortest round trip of its acknowledgements; CN_NEVER: none yet */
 };
 
 /** A round: we ask all members to acknowledge, and it is complete when they have. */

@@ -106,7 +106,8 @@ static void start(struct run *r)
 	cn_scenario_wait(s, CN_MS(30));
 	s->opt.latency = CN_MAX(s->opt.latency, r->setup->rtt / 2);
 	s->opt.loss_ppm = r->setup->loss_ppm;
-	s->opt.jitter = r->setup->jitter;
+	s->opt.reorder_ppm = r->setup->late_ppm;
+	s->opt.reorder_delay = r->setup->rtt * 3 / 10;
 }
 
 static void flood(struct run *r, uint32_t frames)
@@ -196,7 +197,6 @@ void cn_sharing_play(const struct cn_sharing_setup *setup, enum cn_sharing_windo
 	ret->dropped = 100.0 * (double)(after.drops - before.drops) /
 		       (double)(after.datagrams - before.datagrams + 1);
 	ret->new_rings = after.rings - rings;
-	ret->reductions = cn_core_totem_stats(r.sim->node[0]->core)->congestion_events;
 	ret->gave_way =
 		cn_core_totem_stats(r.sim->node[0]->core)->congestion_limit == CN_WINDOW_SHARING;
 	if (window == CN_SHARING_CONTROLLED) {

@@ -27,8 +27,8 @@ struct cn_sharing_setup {
 	/* These begin with the flood, when the ring knows a path without them. */
 	cn_ns rtt; /**< 0: that of a LAN */
 	uint32_t loss_ppm;
-	cn_ns jitter; /**< most that a packet takes longer, by which it is overtaken */
-	cn_ns stall;  /**< the last node stops for so long, in a tenth of the time */
+	uint32_t late_ppm; /**< packets that are up to 0.3 round trips late, and so are overtaken */
+	cn_ns stall;       /**< the last node stops for so long, in a tenth of the time */
 };
 
 struct cn_sharing_result {
@@ -36,7 +36,6 @@ struct cn_sharing_result {
 	double mb_s;           /**< of all floods */
 	double dropped;        /**< by the switch [% of the datagrams] */
 	uint32_t new_rings;
-	uint64_t reductions; /**< of node 1's window, for loss */
 	double unparked; /**< times that the parked token had to rotate, for each short message */
 	bool gave_way;   /**< node 1 kept its window small for short messages */
 	struct cn_check check; /**< the usual predicates */

@@ -13,7 +13,6 @@
  *     A lone flood lends the token to nine in ten short messages, instead of rotating it.
  * J5  A short message waits for at most a tenth of a long one of its own node, and no number of
  *     short messages leaves the long ones less than 0.4 of the link.
- * J6  Packets that overtake each other do not reduce the window, as lost ones would.
  */
 #include "tests/sim/scenario/sharing_load.h"
 #include "tests/sim/seeds.h"
@@ -77,12 +76,6 @@ static void as_uncontrolled(const struct cn_sharing_setup *setup, struct cn_shar
 		(setup->hot ? 0.95 : 0.8) * played(setup, CN_SHARING_UNCONTROLLED)->mb_s);
 }
 
-static void unreduced(const struct cn_sharing_setup *setup, struct cn_sharing_result *r)
-{
-	(void)setup;
-	expect_at_most(r, "J6", "reductions of the window", (double)r->reductions, 0);
-}
-
 static void passes(const struct cn_sharing_setup *setup, struct cn_sharing_result *r)
 {
 	const double link_mb_s = setup->links.sender_mbit / 8.0 / (setup->n_nodes - 1);
@@ -114,9 +107,8 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 160000, LINKS(10000, 1000, 128 * KIB), .rtt = CN_MS(1),
 				  .n_short = 1}},
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 40000, SLOW_PORTS, .rtt = CN_MS(3)}},
-	{unreduced, {3, CN_FLOOD_OWN, 8000, GBIT(100), .rtt = CN_US(100), .jitter = CN_US(10)}},
-	{as_uncontrolled, {2, CN_FLOOD_OWN, 16000, LINKS(50000, 1000, 64 * KIB), .rtt = CN_MS(1),
-				  .jitter = CN_US(15)}},
+	{as_uncontrolled, {3, CN_FLOOD_OWN, 100000, LINKS(10000, 10000, 1024 * KIB),
+				  .rtt = CN_US(200), .late_ppm = 50000}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},
 	{as_by_hand, {3, CN_FLOOD_OWN, 8000, SLOW_PORTS, .n_short = 1}},
@@ -134,7 +126,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
-#define N_SHORT_FORM 17u
+#define N_SHORT_FORM 16u
 
 static void print_result(const struct cn_sharing_result *r)
 {

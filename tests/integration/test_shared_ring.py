@@ -85,11 +85,12 @@ def ordered_by_a_call(args):
         run.up()
         run.wait()
         with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS):
-            for then in ("local_get", "membership_get", "iteration", "other handle", "zcb", "polls",
+            for then in ("local_get", "membership_get", "iteration", "other handle", "polls",
                          "leave", "finalize", "exit"):
                 expect_safe(delivery_order(run, 4, then) == "LLLLs", f"passed a {then}")
-            vsrun.wait_for(lambda: delivery_order(run, 4, "pause") != "LLLLs", 30,
-                           lambda: "without a call the short message does not pass either")
+            for then in "pause", "zcb":
+                vsrun.wait_for(lambda t=then: delivery_order(run, 4, t) != "LLLLs", 30,
+                               f"the short message does not pass a {then}")
 
 
 def turned_off(args):

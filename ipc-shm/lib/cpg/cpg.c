@@ -261,19 +261,13 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 	return change_membership(h, &req, CN_CPG_OUTSIDE);
 }
 
-/** Any call to the poll thread keeps the waiting messages ahead of other clients' later ones. */
-static void keep_order(struct cn_cpg *h)
+cs_error_t cn_cpg_ask(
+	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
 {
 	if (cn_conn_has_backlog(h->life.conn)) {
 		/* Its only failures are those of the connection, which the next call meets too. */
 		(void)!cn_life_call(&h->life, CN_REQ_CPG_LOCAL_GET, NULL, 0, NULL, 0);
 	}
-}
-
-cs_error_t cn_cpg_ask(
-	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
-{
-	keep_order(h);
 	return cn_conn_ask(h->life.conn, type, body, len, ret);
 }
 
@@ -430,15 +424,9 @@ CN_PUBLIC cs_error_t cpg_zcb_mcast_joined(
 {
 	struct iovec iov = {.iov_base = msg, .iov_len = msg_len};
 	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
-	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : mcast(h, guarantee, &iov, 1);
-	/* Corosync's call waits for the daemon. Here only a message that could be passed does. */
-	if (err == CS_OK && msg_len > CN_REQ_CPG_SPARSE_MAX) {
-		keep_order(h);
-	}
-	return err;
+	return msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : mcast(h, guarantee, &iov, 1);
 }

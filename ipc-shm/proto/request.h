@@ -41,8 +41,6 @@ _Static_assert(sizeof(struct cn_ask_hdr) == 8, "layout");
 #define CN_REQ_CPG_NAME_MAX 128u
 /** Largest payload of one MCAST or PARTIAL_MCAST [bytes]. */
 #define CN_REQ_CPG_PAYLOAD_MAX 1047552u
-/** Clients with at most so many bytes to send pass one that has more. Floods take turns instead. */
-#define CN_REQ_CPG_SPARSE_MAX (16u * 1024u)
 /** Members that an answer to MEMBERSHIP holds. */
 #define CN_ASK_CPG_MEMBERS_MAX 128u
 /** Entries that one answer to ITERATION_NEXT holds. */

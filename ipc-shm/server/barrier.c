@@ -18,46 +18,68 @@ static uint32_t count_pending(struct cn_client *c)
 	return c->barriers.n;
 }
 
-void cn_barrier_add(struct cn_client *c, uint64_t upto)
+/** @return true if the barrier is a new one, and so has the desk's next ticket */
+static bool add(struct cn_client *c, uint64_t upto)
 {
 	struct cn_desk *d = c->desk;
 	const uint32_t n = count_pending(c);
+	/* Two barriers of one client merge if no other ticket lies between them. */
+	const bool is_new = n == 0 || (nth(c, n - 1)->ticket != d->tickets && n < CN_BARRIERS_MAX);
 
 	if (upto <= (n != 0 ? nth(c, n - 1)->upto : c->send)) {
-		return;
+		return false;
 	}
-	/* Two barriers of one client merge if no other ticket lies between them. */
-	if (n == 0 || (nth(c, n - 1)->ticket != d->tickets && n < CN_BARRIERS_MAX)) {
-		nth(c, c->barriers.n++)->ticket = ++d->tickets;
+	if (is_new) {
+		nth(c, c->barriers.n++)->ticket = d->tickets + 1;
 	}
 	nth(c, c->barriers.n - 1)->upto = upto;
 	if (cn_list_empty(&c->ordered)) {
 		cn_list_add_tail(&d->ordered, &c->ordered);
 	}
+	return is_new;
+}
+
+void cn_barrier_add(struct cn_client *c, uint64_t upto)
+{
+	const bool is_new = add(c, upto);
+
+	c->desk->tickets += is_new;
 }
 
 void cn_barrier_call(struct cn_client *c, uint64_t upto)
 {
+	uint32_t n_new = add(c, upto);
+
 	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
 		if (other->pid == c->pid && other != c && !other->deaf && !other->gone) {
-			cn_barrier_add(other,
+			n_new += add(other,
 				other->scan + cn_spsc_var_pending(&other->submit, other->scan));
 		}
 	}
-	cn_barrier_add(c, upto);
+	/* A ticket that clients share must not be the newest, or the next call would extend it. */
+	c->desk->tickets += CN_MIN(n_new, 2u);
 }
 
 uint64_t cn_barrier_oldest(struct cn_desk *d)
 {
 	uint64_t oldest = CN_BARRIER_NONE;
+	uint64_t lowest = CN_BARRIER_NONE;
 
 	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->ordered, ordered) {
 		if (count_pending(c) == 0) {
 			cn_list_del(&c->ordered);
-		} else if (cn_desk_sendable(c) != 0) {
-			oldest = CN_MIN(oldest, nth(c, 0)->ticket);
+			continue;
+		}
+		lowest = CN_MIN(lowest, nth(c, 0)->ticket);
+		oldest = cn_desk_sendable(c) != 0 ? CN_MIN(oldest, nth(c, 0)->ticket) : oldest;
+		/* The next search begins here, or each message would cost a walk over all clients.
+		 */
+		if (oldest == d->lowest_ticket && oldest != CN_BARRIER_NONE) {
+			cn_list_rotate(&d->ordered, &c->ordered);
+			return oldest;
 		}
 	}
+	d->lowest_ticket = lowest;
 	return oldest;
 }
 

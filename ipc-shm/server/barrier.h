@@ -5,9 +5,10 @@
  * submitted before it waited for an answer, or before it ended, precedes whatever any client
  * submits afterwards. Such a place in a submit queue is a *barrier*.
  *
- * Barriers get ascending tickets. So do the waiting messages of a client that meets another's
- * barrier, and they wait only for the lower tickets, so a stream of barriers starves nobody. A
- * client that backpressure holds delays nobody, or one slow reader would stop all groups.
+ * Barriers get ascending tickets, and those of one call share one. The waiting messages of a client
+ * that meets another's barrier get a ticket too, and wait only for the lower ones, so a stream of
+ * barriers starves nobody. A client that backpressure holds delays nobody, or one slow reader would
+ * stop all groups.
  */
 #ifndef CN_BARRIER_H
 #define CN_BARRIER_H

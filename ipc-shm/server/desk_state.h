@@ -40,7 +40,8 @@ struct cn_desk {
 	struct cn_list leaving;
 	struct cn_list reports;
 	struct cn_list ordered;
-	uint64_t tickets; /**< the last one that barrier.c has given out */
+	uint64_t tickets;       /**< the last one that barrier.c has given out */
+	uint64_t lowest_ticket; /**< no barrier that is pending has a lower one */
 	uint32_t n_tight;
 	struct cn_idle_clients idle;
 	cn_ns heartbeat_due;      /**< of conf.page; CN_NEVER: it has none */

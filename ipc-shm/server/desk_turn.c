@@ -16,6 +16,8 @@
 /** Bytes that a client sends before the next has its turn, and the most that it may owe. */
 #define QUANTUM  (64 * 1024)
 #define DEBT_MAX (16 * QUANTUM)
+/** A client with at most so many bytes to send passes one that has more. The others take turns. */
+#define SPARSE_MAX (16u * 1024u)
 /** What reports that are not built yet count for in the backlog [bytes]: one frame. */
 #define REPORT_BYTES 256u
 
@@ -76,6 +78,11 @@ static CN_NOINLINE const struct cn_out *offer_in_turn(struct cn_desk *d, bool ma
 			at = before->next;
 		} else if ((d->out = offer(d, c, &budget)) != NULL) {
 			d->cur_marked = marked && c->send < c->mark;
+			/* Clients that a barrier delays go last, or each offer would pass them all.
+			 */
+			if (oldest != CN_BARRIER_NONE && !cn_list_empty(&c->ready)) {
+				cn_list_rotate(&d->ready, &c->ready);
+			}
 		} else { /* its barrier may be gone, and earlier clients be free to send */
 			oldest = oldest_barrier(d);
 			at = d->ready.next;
@@ -216,8 +223,7 @@ struct interleaved {
 /* Clients that were held back resume in order, or those that pass would use up a group's credit. */
 static bool may_pass(const struct cn_client *c)
 {
-	return c->batches != NULL && !c->awaits_turn &&
-	       cn_intake_backlog(c) <= CN_REQ_CPG_SPARSE_MAX;
+	return c->batches != NULL && !c->awaits_turn && cn_intake_backlog(c) <= SPARSE_MAX;
 }
 
 /* A call of outgoing() cannot be taken back, so this has to be known before. */
@@ -257,7 +263,7 @@ bool cn_desk_interleave(void *desk, struct cn_batch_space *space)
 	struct interleaved f = {.space = space, .budget = PASS_MAX};
 	const uint64_t oldest = oldest_barrier(d);
 
-	if (d->cur == NULL || cn_intake_backlog(d->cur) <= CN_REQ_CPG_SPARSE_MAX) {
+	if (d->cur == NULL || cn_intake_backlog(d->cur) <= SPARSE_MAX) {
 		return false;
 	}
 	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->ready, ready) {

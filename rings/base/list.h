@@ -44,6 +44,13 @@ static inline void cn_list_del(struct cn_list *n)
 	cn_list_init(n);
 }
 
+/** Makes n, which is in this list, its first node. Those before n go to the end. */
+static inline void cn_list_rotate(struct cn_list *head, struct cn_list *n)
+{
+	cn_list_del(head);
+	cn_list_add_tail(n, head);
+}
+
 /** The object whose node, at this offset in it, follows n; NULL if the head follows. */
 static inline void *cn_list_after(
 	const struct cn_list *head, const struct cn_list *n, size_t offset)

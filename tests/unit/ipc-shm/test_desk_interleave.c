@@ -226,6 +226,18 @@ static void barrier__a_call_on_another_handle__orders_the_whole_process(void **s
 	assert_string_equal(drain(9), "Lma");
 }
 
+/** The two handles share the ticket of the first call, which the second must not extend. */
+static void barrier__two_calls_of_a_process__keep_its_handles_in_order(void **state)
+{
+	(void)state;
+	clients[FIRST].c->pid = clients[FLOODER].c->pid;
+	submit(FIRST, CN_FAKE_SEND, 'a', 10);
+	call(FLOODER);
+	submit(FLOODER, CN_FAKE_SEND, 'm', 10);
+	call(FLOODER);
+	assert_string_equal(drain(9), "Lam");
+}
+
 /** Beyond the limit each call is still answered, and only the order between the clients is lost. */
 static void barrier__two_clients_call_in_turn__their_messages_alternate(void **state)
 {
@@ -298,6 +310,7 @@ int main(void)
 		T(barrier__the_end_of_a_client__keeps_later_messages_behind),
 		T(barrier__of_a_third_client__stops_messages_that_pass),
 		T(barrier__a_call_on_another_handle__orders_the_whole_process),
+		T(barrier__two_calls_of_a_process__keep_its_handles_in_order),
 		T(barrier__two_clients_call_in_turn__their_messages_alternate),
 		T(barrier__after_each_message_of_a_flood__starves_nobody),
 		T(barrier__of_a_held_client__delays_nobody_until_it_resumes),

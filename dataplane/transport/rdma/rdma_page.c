@@ -91,7 +91,10 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 		if (state_of(t, &t->peer[i]) == CN_RDMA_PAGE_CONNECTED) {
 			connected++;
 			bulk += cn_rdma_bulk_of(t->peer[i].link) != NULL;
-			fallbacks += port->multicast && (t->group == NULL || !t->peer[i].in_group);
+			/* A peer outside the group may have `rdma.data: rc`, or reports that
+			 * itself. */
+			fallbacks += port->multicast &&
+				     (t->group == NULL || t->peer[i].link->hears_nothing);
 		}
 	}
 	__atomic_store_n(&t->cm.group.n_fallbacks, fallbacks, __ATOMIC_RELAXED);

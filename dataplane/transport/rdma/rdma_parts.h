@@ -189,6 +189,7 @@ struct cn_rdma_link {
 	uint32_t piece; /**< longest message [bytes]: `elem`, unless the path may be narrow */
 	uint32_t rq_posted;
 	bool in_group;           /**< the peer says that it hears us by multicast */
+	bool hears_nothing;      /**< it says that it does not, although it has joined the group */
 	enum cn_rdma_hears told; /**< what it was told of how we hear it */
 	bool broken;             /**< it broke the rules: nothing more is read from it */
 	bool authentic;          /**< the peer has returned our challenge */

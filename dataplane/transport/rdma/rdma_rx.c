@@ -288,6 +288,7 @@ static struct cn_frame *take_word(
 		l->n_left = value;
 	} else if (word == (CN_RDMA_WORD_GROUP | value)) {
 		l->in_group = value == CN_RDMA_HEARS;
+		l->hears_nothing = value == CN_RDMA_HEARS_NOTHING;
 		if (p != NULL && p->link == l) {
 			p->in_group = l->in_group;
 		}

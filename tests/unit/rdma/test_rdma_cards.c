@@ -285,18 +285,24 @@ static void events__of_the_embedding_application__are_left_to_it(void **state)
 	assert_int_equal(bed[0].t->cm.stats.reopened, 0);
 }
 
-/** Asserts how many nodes node 1 shows as fallbacks, and what it logs once that has lasted. */
-static void expect_fallbacks(uint64_t n, const char *logs)
+static uint64_t count_fallbacks(void)
 {
 	static struct cn_stats_page page;
-	char line[CN_RDMA_REPORT_LEN];
 
 	memset(&page, 0, sizeof page);
 	cn_stats_page_init(&page);
 	bed_turn(5);
 	bed_ops->page_names(bed[0].t, &page);
 	bed_ops->page_publish(bed[0].t, &page);
-	assert_int_equal(cn_stats_page_value(&page, "rdma.group_fallbacks", UINT64_MAX), n);
+	return cn_stats_page_value(&page, "rdma.group_fallbacks", UINT64_MAX);
+}
+
+/** Asserts how many nodes node 1 shows as fallbacks, and what it logs once that has lasted. */
+static void expect_fallbacks(uint64_t n, const char *logs)
+{
+	char line[CN_RDMA_REPORT_LEN];
+
+	assert_int_equal(count_fallbacks(), n);
 	bed_turn(1000);
 	assert_false(bed_ops->next_log(bed[0].t, line, sizeof line));
 	bed_turn(2100);
@@ -317,6 +323,18 @@ static void multicast__falls_back__shown_and_logged(void **state)
 	fabric.fail[FABRIC_JOIN] = UINT32_MAX;
 	fabric_async(0, IBV_EVENT_SM_CHANGE);
 	expect_fallbacks(2, "cannot join the multicast group");
+}
+
+static void multicast__peer_has_chosen_connections__no_fallback(void **state)
+{
+	(void)state;
+	for (uint32_t i = 1; i <= 2; i++) {
+		bed_conf.data = i == 1 ? CN_RDMA_DATA_AUTO : CN_RDMA_DATA_RC;
+		assert_int_equal(bed_open(i, 2), 0);
+	}
+	bed_turn(30);
+	assert_int_equal(bed_connected(1), 1);
+	assert_int_equal(count_fallbacks(), 0);
 }
 
 static void thread_domain__offered_or_refused__connections_work(void **state)
@@ -658,6 +676,7 @@ int main(void)
 		CASE(open__driver_or_address_comes_late__a_later_attempt_works),
 		CASE(events__of_the_embedding_application__are_left_to_it),
 		CASE(multicast__falls_back__shown_and_logged),
+		CASE(multicast__peer_has_chosen_connections__no_fallback),
 		CASE(thread_domain__offered_or_refused__connections_work),
 		CASE(path_mtu__ports_differ__long_frames_pass_both_ways),
 		CASE(address_handle__peer_has_a_new_card__datagrams_reach_it),

@@ -210,7 +210,6 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
 		const struct cn_record written = clip(record);
 
-		cn_freeze_save(written.offset, written.len);
 		cn_volume_apply(&written);
 		cn_witness_record_write(&witnesses, &written);
 		cn_staleness_note_write(write->index, record.client, record.offset, record.len);

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,31 +18,8 @@
 #define FREEZE_RESERVE (128u << 20)
 
 static LIST_HEAD(, cn_frozen) views = LIST_HEAD_INITIALIZER(views);
-
-int cn_freeze_begin(struct cn_frozen *view, uint64_t size)
-{
-	char path[PATH_MAX + sizeof "/frozen.XXXXXX"];
-	int error;
-
-	(void)snprintf(path, sizeof path, "%s/frozen.XXXXXX", cn_settings.dir);
-	*view = (struct cn_frozen){.size = size, .fd = mkostemp(path, O_CLOEXEC)};
-	if (view->fd >= 0 && unlink(path) == 0 && ftruncate(view->fd, (off_t)size) == 0 &&
-		(view->saved = calloc(size / SAVED_LEN / CHAR_BIT + 1, 1)) != NULL) {
-		LIST_INSERT_HEAD(&views, view, link);
-		return 0;
-	}
-	error = errno;
-	nbdkit_error("%s: cannot begin a snapshot: %s", cn_settings.dir, strerror(error));
-	(void)close(view->fd);
-	return -error;
-}
-
-void cn_freeze_end(struct cn_frozen *view)
-{
-	LIST_REMOVE(view, link);
-	free(view->saved);
-	(void)close(view->fd);
-}
+/** Guards the views, since deferred zeros are written without the server's lock. */
+static pthread_mutex_t views_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void lose_view(struct cn_frozen *view, const char *cause)
 {
@@ -60,14 +38,21 @@ static void lose_view(struct cn_frozen *view, const char *cause)
 
 void cn_freeze_lose_all(void)
 {
+	pthread_mutex_lock(&views_lock);
 	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
 		lose_view(view, "this node is being filled by another");
 	}
+	pthread_mutex_unlock(&views_lock);
 }
 
 static bool is_saved(const struct cn_frozen *view, uint64_t block)
 {
 	return view->saved[block / CHAR_BIT] >> block % CHAR_BIT & 1;
+}
+
+static void mark_saved(struct cn_frozen *view, uint64_t block)
+{
+	view->saved[block / CHAR_BIT] |= (uint8_t)(1u << block % CHAR_BIT);
 }
 
 static void save_block(struct cn_frozen *view, uint64_t block)
@@ -76,19 +61,20 @@ static void save_block(struct cn_frozen *view, uint64_t block)
 	const uint64_t offset = block * SAVED_LEN;
 	const size_t len = cn_disk_min(SAVED_LEN, view->size - offset);
 
-	view->saved[block / CHAR_BIT] |= (uint8_t)(1u << block % CHAR_BIT);
+	mark_saved(view, block);
 	if (cn_volume_free_space() < FREEZE_RESERVE) {
 		lose_view(view, "the file system is nearly full");
 	} else if (cn_volume_next_data(offset, offset + len) != offset + len &&
-		   (!cn_volume_read(data, len, offset) ||
+		   (!cn_volume_read_stored(data, len, offset) ||
 			   (!cn_disk_is_zero(data, len) &&
 				   pwrite(view->fd, data, len, (off_t)offset) != (ssize_t)len))) {
 		lose_view(view, "a block cannot be saved");
 	}
 }
 
-void cn_freeze_save(uint64_t offset, uint64_t len)
+static void save_blocks(uint64_t offset, uint64_t len)
 {
+	pthread_mutex_lock(&views_lock);
 	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
 		const uint64_t end = cn_disk_min(offset + len, view->size);
 
@@ -99,10 +85,55 @@ void cn_freeze_save(uint64_t offset, uint64_t len)
 			}
 		}
 	}
+	pthread_mutex_unlock(&views_lock);
+}
+
+/** Erases that are still deferred precede the view, so their blocks count as saved, with zeros. */
+static void add_view(struct cn_frozen *view)
+{
+	pthread_mutex_lock(&views_lock);
+	for (uint64_t at = 0; (at = cn_volume_next_deferred(at, view->size)) < view->size;
+		at += SAVED_LEN) {
+		mark_saved(view, at / SAVED_LEN);
+	}
+	LIST_INSERT_HEAD(&views, view, link);
+	cn_volume_before_change(save_blocks);
+	pthread_mutex_unlock(&views_lock);
+}
+
+int cn_freeze_begin(struct cn_frozen *view, uint64_t size)
+{
+	char path[PATH_MAX + sizeof "/frozen.XXXXXX"];
+	int error;
+
+	(void)snprintf(path, sizeof path, "%s/frozen.XXXXXX", cn_settings.dir);
+	*view = (struct cn_frozen){.size = size, .fd = mkostemp(path, O_CLOEXEC)};
+	if (view->fd >= 0 && unlink(path) == 0 && ftruncate(view->fd, (off_t)size) == 0 &&
+		(view->saved = calloc(size / SAVED_LEN / CHAR_BIT + 1, 1)) != NULL) {
+		add_view(view);
+		return 0;
+	}
+	error = errno;
+	nbdkit_error("%s: cannot begin a snapshot: %s", cn_settings.dir, strerror(error));
+	(void)close(view->fd);
+	return -error;
+}
+
+void cn_freeze_end(struct cn_frozen *view)
+{
+	pthread_mutex_lock(&views_lock);
+	LIST_REMOVE(view, link);
+	cn_volume_before_change(LIST_EMPTY(&views) ? NULL : save_blocks);
+	pthread_mutex_unlock(&views_lock);
+	free(view->saved);
+	(void)close(view->fd);
 }
 
 bool cn_freeze_overlay(struct cn_frozen *view, void *buf, size_t len, uint64_t offset)
 {
+	bool is_intact;
+
+	pthread_mutex_lock(&views_lock);
 	for (size_t done = 0, n; done < len && view->saved != NULL; done += n) {
 		const uint64_t at = offset + done;
 
@@ -112,7 +143,9 @@ bool cn_freeze_overlay(struct cn_frozen *view, void *buf, size_t len, uint64_t o
 			lose_view(view, "a saved block cannot be read");
 		}
 	}
-	return view->saved != NULL;
+	is_intact = view->saved != NULL;
+	pthread_mutex_unlock(&views_lock);
+	return is_intact;
 }
 
 uint64_t cn_freeze_next_data(const struct cn_frozen *view, uint64_t offset, uint64_t end)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The disk as it was at one entry of the log, for a backup. Before a block is first overwritten,
- * it is saved in a sparse file without a name. The owner is whoever holds the server's lock.
+ * it is saved in a sparse file without a name. A view that has no room for that is lost. The owner
+ * is whoever holds the server's lock.
  */
 #ifndef CN_DISK_FREEZE_H
 #define CN_DISK_FREEZE_H
@@ -23,14 +24,11 @@ int cn_freeze_begin(struct cn_frozen *view, uint64_t size);
 /** Ends it, and frees its room. @role owner */
 void cn_freeze_end(struct cn_frozen *view);
 
-/** Saves a range that is about to change. A view that has no room for it is lost. @role owner */
-void cn_freeze_save(uint64_t offset, uint64_t len);
-
 /** The volume is about to be replaced, so all views are lost. @role owner */
 void cn_freeze_lose_all(void);
 
 /**
- * Puts the saved blocks over what was read from the volume before this call.
+ * Puts the saved blocks over what cn_volume_read_stored() has read before this call.
  *
  * @return false if the view is lost
  * @role owner

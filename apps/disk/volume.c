@@ -21,6 +21,7 @@
 #define ZEROS_LEN 65536u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
+#define SEGMENT_LEN   (16u << 20)
 /** The unit in which zeros are deferred, and for which a request may have to wait [bytes]. */
 #define STEP_LEN (UINT64_C(1) << 20)
 
@@ -44,6 +45,9 @@ static struct deferred {
 	size_t n_steps;
 	atomic_size_t n_open; /**< steps that are not done; changed only under the lock */
 } deferred = {.lock = PTHREAD_MUTEX_INITIALIZER, .step_ended = PTHREAD_COND_INITIALIZER};
+
+/** See cn_volume_before_change(). */
+static void (*_Atomic save_range)(uint64_t offset, uint64_t len);
 
 static bool is_device(void)
 {
@@ -133,35 +137,18 @@ static ssize_t read_block(void *buf, size_t len, uint64_t offset)
 	return -1;
 }
 
-/** Reads as pread() does. A range with a deferred erase reads as zeros, whatever is on the
- * medium. */
-static ssize_t read_part(void *buf, size_t len, uint64_t offset, bool is_direct)
-{
-	const size_t idx = offset / STEP_LEN;
-	bool is_deferred;
-
-	pthread_mutex_lock(&deferred.lock);
-	is_deferred = idx < deferred.n_steps && deferred.steps[idx] != STEP_DONE;
-	len = deferred.n_open != 0 ? cn_disk_part_len(offset, offset + len, STEP_LEN) : len;
-	pthread_mutex_unlock(&deferred.lock);
-	if (is_deferred) {
-		memset(buf, 0, len);
-		return (ssize_t)len;
-	}
-	return is_direct ? read_block(buf, len, offset)
-			 : pread(volume_fd, buf, len, (off_t)place_of(offset));
-}
-
 /** A read that meets a bad sector first returns what lies before it, so only 0 is the end. */
-bool cn_volume_read(void *buf, size_t len, uint64_t offset)
+bool cn_volume_read_stored(void *buf, size_t len, uint64_t offset)
 {
 	static _Atomic uint64_t logged_minute = UINT64_MAX;
 	const uint64_t minute = cn_disk_now_ms() / 60000;
 	int cache_error = 0;
 
 	for (size_t done = 0; done < len;) {
-		const ssize_t n = read_part(
-			(uint8_t *)buf + done, len - done, offset + done, cache_error != 0);
+		uint8_t *to = (uint8_t *)buf + done;
+		const ssize_t n = cache_error != 0 ? read_block(to, len - done, offset + done)
+						   : pread(volume_fd, to, len - done,
+							     (off_t)place_of(offset + done));
 
 		if (n > 0) {
 			done += (size_t)n;
@@ -176,6 +163,34 @@ bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 	if (cache_error != 0 && atomic_exchange(&logged_minute, minute) != minute) {
 		nbdkit_error("%s: a read of the volume has failed once: %s; check the medium",
 			cn_settings.dir, strerror(cache_error));
+	}
+	return true;
+}
+
+uint64_t cn_volume_next_deferred(uint64_t offset, uint64_t end)
+{
+	size_t idx = offset / STEP_LEN;
+
+	pthread_mutex_lock(&deferred.lock);
+	while (offset < end && (idx >= deferred.n_steps || deferred.steps[idx] == STEP_DONE)) {
+		offset = ++idx * STEP_LEN;
+	}
+	pthread_mutex_unlock(&deferred.lock);
+	return cn_disk_min(offset, end);
+}
+
+bool cn_volume_read(void *buf, size_t len, uint64_t offset)
+{
+	if (!cn_volume_is_erasing()) {
+		return cn_volume_read_stored(buf, len, offset);
+	}
+	for (size_t done = 0, n; done < len; done += n) {
+		n = cn_disk_part_len(offset + done, offset + len, STEP_LEN);
+		if (cn_volume_next_deferred(offset + done, offset + done + n) == offset + done) {
+			memset((uint8_t *)buf + done, 0, n);
+		} else if (!cn_volume_read_stored((uint8_t *)buf + done, n, offset + done)) {
+			return false;
+		}
 	}
 	return true;
 }
@@ -313,15 +328,31 @@ static void punch_hole(uint64_t offset, uint64_t len)
 	(void)erase(offset, len, FALLOC_FL_PUNCH_HOLE, true);
 }
 
+void cn_volume_before_change(void (*save)(uint64_t offset, uint64_t len))
+{
+	save_range = save;
+}
+
+static void announce_change(uint64_t offset, uint64_t len)
+{
+	void (*const save)(uint64_t, uint64_t) = save_range;
+
+	if (save != NULL && len != 0) {
+		save(offset, len);
+	}
+}
+
 /** Trims a range, or zeroes it and keeps its space. @return as erase() */
 static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_write)
 {
 	int error;
 
-	/* Even a refused fallocate() waits for the range's writeback, as of an earlier erase. */
-	if (device_cannot_erase && !may_write) {
+	/* Saving the range for a backup takes as long as writing it. And even a refused fallocate()
+	 * waits for the range's writeback, as of an earlier erase. */
+	if ((save_range != NULL || device_cannot_erase) && !may_write) {
 		return false;
 	}
+	announce_change(offset, len);
 	if (is_device() && how == STEP_ALLOCATE) {
 		return erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
 	}
@@ -418,10 +449,12 @@ void cn_volume_apply(const struct cn_record *record)
 	}
 	if (record->data != NULL || record->len == 0) {
 		cn_volume_finish_erases(record->offset, record->len);
+		announce_change(record->offset, record->len);
 		write_all(record->data, record->len, record->offset);
 	} else {
 		if (!cn_volume_is_erasing()) {
-			least_free = cn_volume_free_space() / 2 + SPACE_RESERVE;
+			/* The log takes a whole segment at once, and must leave the reserve. */
+			least_free = cn_volume_free_space() / 2 + (SPACE_RESERVE + SEGMENT_LEN) / 2;
 		}
 		apply_erase(record->offset, record->offset + record->len,
 			record->kind == CN_RECORD_ALLOCATE ? STEP_ALLOCATE : STEP_TRIM);

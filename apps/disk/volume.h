@@ -53,19 +53,30 @@ void cn_volume_set_aside(void);
 void cn_volume_resize(uint64_t size);
 
 /**
- * Applies an EXTENT, WRITE or ALLOCATE that fits. If the medium cannot erase, the zeros for whole
- * MiB are deferred, since writing them here would hold up every request. They read as zeros at
- * once. A write and a sync first finish the erases in their range.
+ * Applies an EXTENT, WRITE or ALLOCATE that fits. If the medium cannot erase, or a backup has to
+ * save the range, the zeros for whole MiB are deferred, since that work would hold up every
+ * request. They read as zeros at once. A write and a sync first finish the erases in their range.
  *
  * @role owner
  */
 void cn_volume_apply(const struct cn_record *record);
+
+/**
+ * Has `save` called, on any thread, before a record or its deferred zeros change the medium.
+ *
+ * @param save NULL: no backup needs that
+ * @role owner
+ */
+void cn_volume_before_change(void (*save)(uint64_t offset, uint64_t len));
 
 /** Writes the deferred zeros of each MiB that the range touches. @role any */
 void cn_volume_finish_erases(uint64_t offset, uint64_t len);
 
 /** @return true while zeros are deferred @role any */
 bool cn_volume_is_erasing(void);
+
+/** @return where deferred zeros begin from `offset` on, or else `end` @role any */
+uint64_t cn_volume_next_deferred(uint64_t offset, uint64_t end);
 
 /**
  * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
@@ -82,6 +93,9 @@ void cn_volume_fill(const struct cn_record *extent);
  * @role any
  */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);
+
+/** As cn_volume_read(), but it returns the old data where zeros are deferred. @role any */
+bool cn_volume_read_stored(void *buf, size_t len, uint64_t offset);
 
 /**
  * Reads behind the page cache: what the volume would have after a sync and a reboot. The caller

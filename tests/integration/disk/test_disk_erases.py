@@ -92,6 +92,29 @@ def a_second_erase_holds_up_nobody(disk, args):
     everywhere(disk, 0, bytes(SIZE - 512) + b"later".ljust(512, b"\0"))
 
 
+def a_backup_holds_up_nobody(disk, args):
+    """The medium can erase, but node 2 has to read the range first. A second backup begins while
+    that goes on, and a write lands in the middle."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    client = fill(disk)
+    before, other = connect(disk, 2, b"snapshot"), connect(disk, 2)
+    model.set("read_mb_per_s", 1, [2])
+    client.request(nbd.TRIM, 512, length=SIZE - 1024)
+    after = connect(disk, 2, b"snapshot")
+    other.write(SIZE // 2, b"served")
+    with open(disk.file(2, "volume"), "rb") as volume:
+        expect(os.pread(volume.fileno(), 1, SIZE - 2 * MIB) == b"x", "it has waited for the trim")
+    trimmed = (b"x" * 512).ljust(SIZE - 512, b"\0") + b"x" * 512
+    before.expect(SIZE - 2 * MIB, b"x")
+    after.expect(SIZE - 2 * MIB, b"\0")
+    model.set("read_mb_per_s", None)
+    content = trimmed[:SIZE // 2] + b"served" + trimmed[SIZE // 2 + 6:]
+    vsrun.wait_for(lambda: disk.file(2, "volume").read_bytes() == content, 60, "no zeros")
+    before.expect(0, b"x" * SIZE)
+    after.expect(0, trimmed)
+
+
 def erase_counts(disk, model, length, nodes):
     """Trims as mkfs.ext4 does, 2 GiB at a time; returns the erases of these nodes' media."""
     disk.start(*NODES)
@@ -159,9 +182,8 @@ def a_stop_leaves_a_whole_volume(disk, args):
                     f"the volume of node {node} has erased data")
 
 
-def write_beside_zeros(disk, args, length, count, free):
-    """No checkpoint can trim the log of node 3 before it has written the zeros. The writes would
-    fill its file system, and take less time than the zeros, so it has to fall behind."""
+def trim_with_free_space(disk, args, free):
+    """Node 3 has so many bytes free, and needs half a minute for the zeros."""
     os.mkdir(disk.dir(3))
     disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=1G", "none", disk.dir(3)])
     model = Model(disk, args.build)
@@ -173,6 +195,22 @@ def write_beside_zeros(disk, args, length, count, free):
     disk.cluster.run(3, ["mount", "-o", f"remount,size={size}", disk.dir(3)])
     model.set("zeros_mb_per_s", 1, [3])
     client.request(nbd.TRIM, MIB, length=SIZE - MIB)
+    return model, client
+
+
+def little_space_holds_up_nobody(disk, args):
+    """A few writes hardly make the log grow."""
+    model, _ = trim_with_free_space(disk, args, 60 * MIB)
+    connect(disk, 3).write(0, b"served")
+    expect(disk.file(3, "volume").read_bytes().endswith(b"x"), "it has waited for the zeros")
+    model.set("zeros_mb_per_s", None)
+    everywhere(disk, 0, b"served".ljust(MIB, b"x") + bytes(SIZE - MIB))
+
+
+def write_beside_zeros(disk, args, length, count, free):
+    """No checkpoint can trim the log of node 3 before it has written the zeros. The writes would
+    fill its file system, and take less time than the zeros, so it has to fall behind."""
+    model, client = trim_with_free_space(disk, args, free)
     for _ in range(count):
         client.write(0, b"y" * length)
         fs = os.statvfs(disk.file(3, "volume"))
@@ -199,7 +237,7 @@ def main():
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
             a_second_erase_holds_up_nobody, only_the_other_nodes_write_zeros,
-            a_stop_leaves_a_whole_volume,
+            a_stop_leaves_a_whole_volume, a_backup_holds_up_nobody, little_space_holds_up_nobody,
             *[hung_zeros_spare_their_successor, the_log_leaves_space_free,
               short_writes_leave_space_free] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (

@@ -3,9 +3,9 @@
  * A faulty medium for the replicated disk's tests, preloaded into nbdkit. `volume` in the directory
  * CORONET_TEST_VOLUME is the file, or leads to it or to a device. It can punch no holes. Symbolic
  * links beside it say what else holds: `bad_sector` is the offset of a sector that is unreadable
- * until it is written, `mb_per_s` limits the writes, and `zeros_mb_per_s` those that begin with a
- * zero. With `erase_ms` the real medium is asked to erase after all, which takes so long whatever
- * the length, and adds a byte to the file `erases`.
+ * until it is written, `mb_per_s` limits the writes, `zeros_mb_per_s` those that begin with a
+ * zero, and `read_mb_per_s` the reads. With `erase_ms` the real medium is asked to erase after all,
+ * which takes so long whatever the length, and adds a byte to the file `erases`.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -57,6 +57,13 @@ static off_t bad_page(int fd, size_t len, off_t offset)
 	return sector != 0 && page + PAGE_LEN > offset && page < offset + (off_t)len ? page : -1;
 }
 
+static void spend_time(int fd, off_t len, const char *limit)
+{
+	for (off_t rate; len > 0 && (rate = setting(fd, limit)) != 0; len -= 1 << 20) {
+		(void)usleep((useconds_t)((len < 1 << 20 ? len : 1 << 20) / rate));
+	}
+}
+
 /** As in Linux, a buffered read returns what lies before the bad page. */
 EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
 {
@@ -71,14 +78,8 @@ EXPORT ssize_t pread64(int fd, void *buf, size_t nbytes, off_t offset)
 		errno = EIO;
 		return -1;
 	}
+	spend_time(fd, (off_t)nbytes, "read_mb_per_s");
 	return syscall(SYS_pread64, fd, buf, page >= 0 ? (size_t)(page - offset) : nbytes, offset);
-}
-
-static void spend_writing(int fd, off_t len, const char *limit)
-{
-	for (off_t rate; len > 0 && (rate = setting(fd, limit)) != 0; len -= 1 << 20) {
-		(void)usleep((useconds_t)((len < 1 << 20 ? len : 1 << 20) / rate));
-	}
 }
 
 /** The page cache has to read a page before it can change a part of it. */
@@ -97,8 +98,8 @@ EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
 	if (page >= 0 && sector >= offset && sector < offset + (off_t)n) {
 		(void)unlink(path_of("bad_sector"));
 	}
-	spend_writing(fd, (off_t)n, "mb_per_s");
-	spend_writing(fd, n != 0 && *(const char *)buf == 0 ? (off_t)n : 0, "zeros_mb_per_s");
+	spend_time(fd, (off_t)n, "mb_per_s");
+	spend_time(fd, n != 0 && *(const char *)buf == 0 ? (off_t)n : 0, "zeros_mb_per_s");
 	return syscall(SYS_pwrite64, fd, buf, n, offset);
 }
 
@@ -114,7 +115,7 @@ EXPORT int fallocate64(int fd, int mode, off_t offset, off_t len)
 		(void)usleep((useconds_t)erase_ms * 1000);
 	}
 	if ((mode & FALLOC_FL_ZERO_RANGE) != 0) {
-		spend_writing(fd, len, "mb_per_s");
+		spend_time(fd, len, "mb_per_s");
 	} else if (erase_ms == 0 && is_volume(fd)) {
 		errno = EOPNOTSUPP;
 		return -1;

@@ -355,3 +355,31 @@ def forced_quorum(side, *arguments):
         hosts.wait_whole()
         hosts.start_application(side[-1])
     return fault
+
+
+def wakes_beside_newcomer(partner_stops):
+    """Nodes 1 and 2 have quorum with the device. Node 1 is dropped in a pause, and node 3 joins
+    node 2. Node 1 wakes, and hears only node 3: node 2 has stopped, or its path is broken."""
+    def fault(hosts):
+        hosts.kill(3, signal.SIGTERM)
+        hosts.wait(lambda: hosts.is_whole(1), "node 3 is not dropped")
+        hosts.pause(1)
+        hosts.unplug(1)
+        hosts.running.discard(1)
+        hosts.wait(lambda: hosts.is_whole(2), "node 2 gets no quorum alone")
+        hosts.start(3)
+        hosts.wait(lambda: hosts.is_whole(3), "node 3 does not join")
+        hosts.start_application(3)
+        if partner_stops:
+            hosts.kill(2, signal.SIGTERM)
+            hosts.wait(lambda: hosts.is_whole(3), "node 3 keeps no quorum alone")
+        else:
+            hosts.cluster.cut(1, 2)
+            hosts.cluster.cut(2, 1)
+        hosts.sleep(1)
+        hosts.running.add(1)
+        hosts.plug(1)
+        hosts.resume(1)
+        hosts.sleep(12)
+        hosts.cluster.merge()
+    return fault

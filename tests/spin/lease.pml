@@ -225,7 +225,8 @@ inline holder_receives()
 	m_stance = 0; m_agreed = 0; m_renews = 0; m_late = 0; m_queued = 0
 }
 
-/* has_enough(). The grantor's own word would only come sooner. */
+/* has_enough(). The grantor's own word would only come sooner. A forced quorum counts only while the
+ * grantor is not heard, and the ring without it then ends the withdrawal; that is not modelled. */
 inline outsider_tells()
 {
 	has_device = has_device && !(RULE(DEVICE_VOTE) && (outvoted || (forced && !RULE(FORCED_QUORUM))));

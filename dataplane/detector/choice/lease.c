@@ -405,31 +405,47 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 	return later;
 }
 
+static bool hears_later_quorum(const struct cn_detector *d)
+{
+	bool later = false;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		later |= cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
+			 d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq;
+	}
+	return later;
+}
+
+/** Do we hear every member of the ring that has our quorum? Until the votes of our newest ring are
+ * counted, that quorum is of an earlier one. */
+static bool hears_all_members(struct cn_detector *d, cn_ns now)
+{
+	bool all = cn_detector_is_counted(d);
+
+	for (uint32_t i = 0; i < d->n && all; i++) {
+		all = i == d->me || !d->node[i].member ||
+		      cn_detector_awaits(d, d->node[i].heartbeat_at + 2 * d->conf.interval_ns, now);
+	}
+	return all;
+}
+
 /*
- * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us, as
- * that member or an outsider reports. Otherwise we would keep our old quorum for as long as we
- * gather.
+ * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us. For
+ * a member that we do not hear, any outsider's later quorum stands for that. Otherwise a node that
+ * wakes would keep its old quorum beside the new one for as long as it gathers.
  *
- * FORCED_QUORUM. That outsider must have decided on a ring that has one of our members and not us.
- * Votes set by hand also give outsiders a quorum, and beside such a quorum a ring of one would stay
- * withdrawn for ever.
+ * FORCED_QUORUM. While we hear all members, only their own word counts. Votes set by hand also give
+ * outsiders a quorum, and beside such a quorum a ring of one would stay withdrawn for ever.
  */
-static bool has_enough(const struct cn_detector *d, const struct cn_node_set *backers)
+static bool has_enough(struct cn_detector *d, const struct cn_node_set *backers, cn_ns now)
 {
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
-	bool counts = quorum == CN_FORESEE_WITH_DEVICE && !cn_lease_is_superseded(d);
 
-	for (uint32_t i = 0; i < d->n && counts; i++) {
-		bool is_rival = cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
-				d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq &&
-				cn_detector_has_decided(d, i) &&
-				!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN);
-
-		for (uint32_t k = 0; k < d->n && is_rival; k++) {
-			counts &= !d->node[k].member || !cn_detector_says(d, i, k, CN_PATH_CHOSEN);
-		}
+	if (quorum == CN_FORESEE_WITH_DEVICE) {
+		return !cn_lease_is_superseded(d) &&
+		       (!hears_later_quorum(d) || hears_all_members(d, now));
 	}
-	return counts || quorum == CN_FORESEE_YES;
+	return quorum == CN_FORESEE_YES;
 }
 
 /*
@@ -447,7 +463,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 	cn_ns grace_end;
 	struct cn_node_set members = cn_detector_members(d);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
-	bool backed = has_enough(d, &backers) && ring != CN_FORESEE_NO;
+	bool backed = has_enough(d, &backers, now) && ring != CN_FORESEE_NO;
 
 	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
 	if (d->standing == CN_STANDING_WITHDRAWN &&

@@ -251,6 +251,7 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 {
 	struct cn_congestion *c = &t->congestion;
 	const bool was_long = c->is_long_path;
+	bool is_very_long;
 
 	c->is_loaded = s->flight >= CN_MIN(policy_of(t)->visit_floor, c->loss.window / 2);
 	/* As in Karn's rule: a timeout would lower the rate, and so the pipe, at each loss. */
@@ -258,12 +259,15 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 		c->loaded_rtt = (3 * c->loaded_rtt + s->rtt) / 4;
 	}
 	update_base(c, s, t->ring->n_members);
-	if (was_long && overflows_long_path(t) && c->base_hop * s->hops < BASE_VERY_LONG) {
+	is_very_long = c->base_hop * ROUND_HOPS >= BASE_VERY_LONG;
+	if (was_long && overflows_long_path(t) && !is_very_long) {
 		c->has_overflowed = true;
 		c->loss.window = c->loss.ceiling / 2 + 1;
 	}
-	c->has_overflowed &=
-		c->loss.window < c->loss.ceiling && c->base_hop * s->hops < BASE_VERY_LONG;
+	/* A trial has shown an overflow too. A window that opened again would repeat it for ever.
+	 */
+	c->has_overflowed |= c->loss.state == CN_LOSS_SHALLOW;
+	c->has_overflowed &= c->loss.window < c->loss.ceiling && !is_very_long;
 	c->is_long_path &= c->base_hop > HOP_LONG && !c->has_overflowed;
 	if (!c->is_long_path) {
 		/* The fixed window says nothing about this path, and could overflow it. */

@@ -7,9 +7,8 @@
  * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
  *     2 s or 50 round trips after their start, or after a burst of loss. Both rates count less the
  *     share of the datagrams that the switch drops.
- *     Some misses on drawn paths are known harms, and a sweep fails only if too many have
- * it. E2  Once the path has healed from that burst, the ring is never silent for much longer than
- * that.
+ *     Some misses on drawn paths are known harms, and a sweep fails only for too many.
+ * E2  Once the path has healed from that burst, the ring is never silent for much longer.
  */
 #include "tests/sim/scenario/path_play.h"
 #include "tests/sim/seeds.h"

@@ -452,9 +452,8 @@ static int overlay_frozen(struct cn_connection *client, void *buf, size_t len, u
 int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, uint64_t offset)
 {
 	if (client->is_frozen) {
-		return cn_volume_read_stored(buf, len, offset)
-			       ? overlay_frozen(client, buf, len, offset)
-			       : -EIO;
+		return cn_volume_read(buf, len, offset) ? overlay_frozen(client, buf, len, offset)
+							: -EIO;
 	}
 	return inspect_fresh(client, cn_volume_read, buf, len, offset);
 }

@@ -2,6 +2,7 @@
 /* Frozen views of the volume; see freeze.h. */
 #include "apps/disk/freeze.h"
 
+#include "apps/disk/deferred.h"
 #include "apps/disk/volume.h"
 
 #include <errno.h>
@@ -14,8 +15,6 @@
 #include <unistd.h>
 
 #define SAVED_LEN 65536u /**< of a block [bytes] */
-/** Free space below which a backup gives way to the log and to the clients' writes [bytes]. */
-#define FREEZE_RESERVE (128u << 20)
 
 static LIST_HEAD(, cn_frozen) views = LIST_HEAD_INITIALIZER(views);
 /** Guards the views, since deferred zeros are written without the server's lock. */
@@ -62,7 +61,7 @@ static void save_block(struct cn_frozen *view, uint64_t block)
 	const size_t len = cn_disk_min(SAVED_LEN, view->size - offset);
 
 	mark_saved(view, block);
-	if (cn_volume_free_space() < FREEZE_RESERVE) {
+	if (cn_volume_free_space() < CN_VOLUME_BACKUP_RESERVE) {
 		lose_view(view, "the file system is nearly full");
 	} else if (cn_volume_next_data(offset, offset + len) != offset + len &&
 		   (!cn_volume_read_stored(data, len, offset) ||
@@ -92,7 +91,7 @@ static void save_blocks(uint64_t offset, uint64_t len)
 static void add_view(struct cn_frozen *view)
 {
 	pthread_mutex_lock(&views_lock);
-	for (uint64_t at = 0; (at = cn_volume_next_deferred(at, view->size)) < view->size;
+	for (uint64_t at = 0; (at = cn_deferred_next(at, view->size)) < view->size;
 		at += SAVED_LEN) {
 		mark_saved(view, at / SAVED_LEN);
 	}
@@ -138,7 +137,11 @@ bool cn_freeze_overlay(struct cn_frozen *view, void *buf, size_t len, uint64_t o
 		const uint64_t at = offset + done;
 
 		n = cn_disk_min(len - done, SAVED_LEN - at % SAVED_LEN);
-		if (is_saved(view, at / SAVED_LEN) &&
+		/* The volume has shown zeros for a deferred erase, which is later than the view. */
+		if (!is_saved(view, at / SAVED_LEN) && cn_deferred_next(at, at + n) == at) {
+			save_block(view, at / SAVED_LEN);
+		}
+		if (view->saved != NULL && is_saved(view, at / SAVED_LEN) &&
 			pread(view->fd, (uint8_t *)buf + done, n, (off_t)at) != (ssize_t)n) {
 			lose_view(view, "a saved block cannot be read");
 		}

@@ -28,7 +28,7 @@ void cn_freeze_end(struct cn_frozen *view);
 void cn_freeze_lose_all(void);
 
 /**
- * Puts the saved blocks over what cn_volume_read_stored() has read before this call.
+ * Puts the saved blocks over what was read from the volume before this call.
  *
  * @return false if the view is lost
  * @role owner

@@ -3,6 +3,7 @@
 #include "apps/disk/server.h"
 
 #include "apps/disk/condition.h"
+#include "apps/disk/deferred.h"
 #include "apps/disk/upgrade.h"
 
 #include <poll.h>
@@ -156,9 +157,10 @@ static void note_termination(int number)
  */
 static void terminate(void)
 {
-	if (cn_nbd_server.n_clients != 0 || cn_volume_is_erasing()) {
+	if (cn_nbd_server.n_clients != 0 || cn_deferred_any()) {
 		cn_upgrade_leave();
 		(void)coronet_leave(cn_nbd_server.group);
+		cn_volume_before_change(NULL); /* no backup completes a read without the lock */
 		cn_volume_finish_erases(0, UINT64_MAX);
 		_exit(0);
 	}

@@ -2,6 +2,7 @@
 /* The volume's file or device; see volume.h. */
 #include "apps/disk/volume.h"
 
+#include "apps/disk/deferred.h"
 #include "apps/disk/device.h"
 
 #include <dirent.h>
@@ -22,8 +23,6 @@
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 #define SEGMENT_LEN   (16u << 20)
-/** The unit in which zeros are deferred, and for which a request may have to wait [bytes]. */
-#define STEP_LEN (UINT64_C(1) << 20)
 
 static int dir_fd, volume_fd;
 static int direct_fd = -1; /**< the volume again, for I/O that bypasses the page cache */
@@ -33,18 +32,6 @@ static bool is_new; /**< this run has made the volume */
 /** The device is probed for this at the start, because FALLOC_FL_ZERO_RANGE does not fail on a
  * device that cannot erase: Linux writes the zeros itself. */
 static bool device_cannot_erase;
-
-/** What is left to do in a step. STEP_RUNNING is added while a thread writes its zeros. */
-enum step { STEP_DONE = 0, STEP_TRIM = 1, STEP_ALLOCATE = 2, STEP_RUNNING = 4 };
-
-/** The erases that are applied, but not yet on the medium. No I/O is done under the lock. */
-static struct deferred {
-	pthread_mutex_t lock;
-	pthread_cond_t step_ended;
-	uint8_t *steps; /**< an enum step for each STEP_LEN of the volume, as far as needed */
-	size_t n_steps;
-	atomic_size_t n_open; /**< steps that are not done; changed only under the lock */
-} deferred = {.lock = PTHREAD_MUTEX_INITIALIZER, .step_ended = PTHREAD_COND_INITIALIZER};
 
 /** See cn_volume_before_change(). */
 static void (*_Atomic save_range)(uint64_t offset, uint64_t len);
@@ -167,26 +154,14 @@ bool cn_volume_read_stored(void *buf, size_t len, uint64_t offset)
 	return true;
 }
 
-uint64_t cn_volume_next_deferred(uint64_t offset, uint64_t end)
-{
-	size_t idx = offset / STEP_LEN;
-
-	pthread_mutex_lock(&deferred.lock);
-	while (offset < end && (idx >= deferred.n_steps || deferred.steps[idx] == STEP_DONE)) {
-		offset = ++idx * STEP_LEN;
-	}
-	pthread_mutex_unlock(&deferred.lock);
-	return cn_disk_min(offset, end);
-}
-
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
-	if (!cn_volume_is_erasing()) {
+	if (!cn_deferred_any()) {
 		return cn_volume_read_stored(buf, len, offset);
 	}
 	for (size_t done = 0, n; done < len; done += n) {
-		n = cn_disk_part_len(offset + done, offset + len, STEP_LEN);
-		if (cn_volume_next_deferred(offset + done, offset + done + n) == offset + done) {
+		n = cn_disk_part_len(offset + done, offset + len, CN_DEFERRED_LEN);
+		if (cn_deferred_next(offset + done, offset + done + n) == offset + done) {
 			memset((uint8_t *)buf + done, 0, n);
 		} else if (!cn_volume_read_stored((uint8_t *)buf + done, n, offset + done)) {
 			return false;
@@ -343,7 +318,7 @@ static void announce_change(uint64_t offset, uint64_t len)
 }
 
 /** Trims a range, or zeroes it and keeps its space. @return as erase() */
-static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_write)
+static bool clear_range(uint64_t offset, uint64_t len, enum cn_deferred_step how, bool may_write)
 {
 	int error;
 
@@ -353,13 +328,13 @@ static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_w
 		return false;
 	}
 	announce_change(offset, len);
-	if (is_device() && how == STEP_ALLOCATE) {
+	if (is_device() && how == CN_DEFERRED_ALLOCATE) {
 		return erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
 	}
 	if (!erase(offset, len, FALLOC_FL_PUNCH_HOLE, may_write)) {
 		return false;
 	}
-	error = how == STEP_ALLOCATE && len != 0
+	error = how == CN_DEFERRED_ALLOCATE && len != 0
 			? posix_fallocate(volume_fd, (off_t)offset, (off_t)len)
 			: 0;
 	if (error != 0) {
@@ -370,81 +345,48 @@ static bool clear_range(uint64_t offset, uint64_t len, enum step how, bool may_w
 	return true;
 }
 
-static void store_step(size_t idx, unsigned step)
+static void finish_step(uint64_t offset, enum cn_deferred_step how)
 {
-	deferred.n_open += (size_t)(step != STEP_DONE) - (deferred.steps[idx] != STEP_DONE);
-	deferred.steps[idx] = (uint8_t)step;
-}
-
-/** Sets the whole steps in a range. It waits for no running step, since requests would wait too. */
-static void set_steps(uint64_t offset, uint64_t end, enum step step)
-{
-	const size_t n = end / STEP_LEN;
-
-	pthread_mutex_lock(&deferred.lock);
-	if (n > deferred.n_steps) {
-		deferred.steps = realloc(deferred.steps, n);
-		cn_disk_require(deferred.steps != NULL, "defer an erase");
-		memset(deferred.steps + deferred.n_steps, STEP_DONE, n - deferred.n_steps);
-		deferred.n_steps = n;
-	}
-	for (size_t i = (offset + STEP_LEN - 1) / STEP_LEN; i < n; i++) {
-		store_step(i, step | (deferred.steps[i] & STEP_RUNNING));
-	}
-	pthread_mutex_unlock(&deferred.lock);
+	(void)clear_range(offset, CN_DEFERRED_LEN, how, true);
 }
 
 void cn_volume_finish_erases(uint64_t offset, uint64_t len)
 {
-	pthread_mutex_lock(&deferred.lock);
-	for (size_t i = offset / STEP_LEN;
-		deferred.n_open != 0 && i < deferred.n_steps && i * STEP_LEN < offset + len; i++) {
-		enum step step;
-
-		while ((step = deferred.steps[i]) & STEP_RUNNING) {
-			pthread_cond_wait(&deferred.step_ended, &deferred.lock);
-		}
-		if (step != STEP_DONE) {
-			store_step(i, STEP_RUNNING);
-			pthread_mutex_unlock(&deferred.lock);
-			(void)clear_range(i * STEP_LEN, STEP_LEN, step, true);
-			pthread_mutex_lock(&deferred.lock);
-			store_step(i, deferred.steps[i] - STEP_RUNNING);
-			pthread_cond_broadcast(&deferred.step_ended);
-		}
-	}
-	pthread_mutex_unlock(&deferred.lock);
+	cn_deferred_finish(offset, len, finish_step);
 }
 
-bool cn_volume_is_erasing(void)
+static void apply_erase(uint64_t offset, uint64_t end, enum cn_deferred_step how)
 {
-	return deferred.n_open != 0;
-}
-
-static void apply_erase(uint64_t offset, uint64_t end, enum step how)
-{
-	uint64_t from = (offset + STEP_LEN - 1) / STEP_LEN * STEP_LEN;
-	const uint64_t to = end / STEP_LEN * STEP_LEN;
+	uint64_t from = (offset + CN_DEFERRED_LEN - 1) / CN_DEFERRED_LEN * CN_DEFERRED_LEN;
+	const uint64_t to = end / CN_DEFERRED_LEN * CN_DEFERRED_LEN;
 
 	if (clear_range(offset, end - offset, how, from >= to)) {
 		return;
 	}
 	(void)clear_range(offset, from - offset, how, true);
 	(void)clear_range(to, end - to, how, true);
-	/* A trim has nothing to do in a hole. */
-	while ((from = how == STEP_TRIM ? cn_volume_next_data(from, to) : from) < to) {
-		from -= from % STEP_LEN;
-		set_steps(from, from + STEP_LEN, how);
-		from += STEP_LEN;
+	for (; from < to; from += CN_DEFERRED_LEN) {
+		const uint64_t data =
+			how == CN_DEFERRED_TRIM ? cn_volume_next_data(from, to) : from;
+		const uint64_t hole_len = data - data % CN_DEFERRED_LEN - from;
+
+		/* A hole has nothing to save or to overwrite, but it may have reserved space. */
+		if (hole_len != 0 && save_range != NULL) {
+			(void)erase(from, hole_len, FALLOC_FL_PUNCH_HOLE, false);
+		}
+		from += hole_len;
+		cn_deferred_set(from, cn_disk_min(from + CN_DEFERRED_LEN, to), how);
 	}
 }
 
 void cn_volume_apply(const struct cn_record *record)
 {
 	static uint64_t least_free;
+	/* A backup's saved blocks take space too, and leave only this much. */
+	const uint64_t most = save_range != NULL ? CN_VOLUME_BACKUP_RESERVE : UINT64_MAX;
 
 	/* Deferred zeros hold up the checkpoint, so the log grows until they are written. */
-	if (cn_volume_is_erasing() && cn_volume_free_space() < least_free) {
+	if (cn_deferred_any() && cn_volume_free_space() < cn_disk_min(least_free, most)) {
 		cn_volume_finish_erases(0, UINT64_MAX);
 	}
 	if (record->data != NULL || record->len == 0) {
@@ -452,12 +394,13 @@ void cn_volume_apply(const struct cn_record *record)
 		announce_change(record->offset, record->len);
 		write_all(record->data, record->len, record->offset);
 	} else {
-		if (!cn_volume_is_erasing()) {
+		if (!cn_deferred_any()) {
 			/* The log takes a whole segment at once, and must leave the reserve. */
 			least_free = cn_volume_free_space() / 2 + (SPACE_RESERVE + SEGMENT_LEN) / 2;
 		}
 		apply_erase(record->offset, record->offset + record->len,
-			record->kind == CN_RECORD_ALLOCATE ? STEP_ALLOCATE : STEP_TRIM);
+			record->kind == CN_RECORD_ALLOCATE ? CN_DEFERRED_ALLOCATE
+							   : CN_DEFERRED_TRIM);
 	}
 }
 
@@ -523,7 +466,7 @@ bool cn_volume_has_space(uint64_t offset, uint64_t len)
 
 void cn_volume_resize(uint64_t size)
 {
-	set_steps(size, deferred.n_steps * STEP_LEN, STEP_DONE);
+	cn_deferred_set(size, UINT64_MAX, CN_DEFERRED_DONE);
 	cn_volume_finish_erases(size, UINT64_MAX - size); /* a step that runs, or is cut in two */
 	if (!is_device()) {
 		cn_disk_require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");

@@ -17,6 +17,9 @@
 #define CN_DIRECT_ALIGN     65536u
 #define CN_MEDIUM_SPACE_LEN (CN_MEDIUM_READ_MAX + 2 * CN_DIRECT_ALIGN)
 
+/** Free space below which a backup gives way to the log and to the clients' writes [bytes]. */
+#define CN_VOLUME_BACKUP_RESERVE (128u << 20)
+
 /** What a start has found in the volume. */
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,
@@ -71,12 +74,6 @@ void cn_volume_before_change(void (*save)(uint64_t offset, uint64_t len));
 
 /** Writes the deferred zeros of each MiB that the range touches. @role any */
 void cn_volume_finish_erases(uint64_t offset, uint64_t len);
-
-/** @return true while zeros are deferred @role any */
-bool cn_volume_is_erasing(void);
-
-/** @return where deferred zeros begin from `offset` on, or else `end` @role any */
-uint64_t cn_volume_next_deferred(uint64_t offset, uint64_t end);
 
 /**
  * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume

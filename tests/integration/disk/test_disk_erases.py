@@ -115,6 +115,46 @@ def a_backup_holds_up_nobody(disk, args):
     after.expect(0, trimmed)
 
 
+def a_backup_keeps_no_reserved_space(disk, _args):
+    """Reserved space looks like a hole, in which a backup has nothing to save."""
+    disk.start(*NODES)
+    client, backup = connect(disk, 2), connect(disk, 2, b"snapshot")
+    client.request(nbd.ZERO, 0, length=SIZE, flags=nbd.NO_HOLE)
+    expect(disk.file(2, "volume").stat().st_blocks * 512 >= SIZE, "no space is reserved")
+    client.request(nbd.TRIM, 0, length=SIZE)
+    expect(disk.file(2, "volume").stat().st_blocks * 512 < MIB, "the trim has freed no space")
+    backup.expect(0, bytes(SIZE))
+
+
+def a_backup_skips_a_trimmed_bad_sector(disk, args):
+    """The zeros that mend the sector are still deferred."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1, [1])
+    client = fill(disk)
+    model.set("zeros_mb_per_s", 1, [2])
+    model.set("bad_sector", SIZE - 512, [2])
+    client.request(nbd.TRIM, 0, length=SIZE)
+    connect(disk, 2, b"snapshot").expect(SIZE - MIB, bytes(MIB))
+    model.set("zeros_mb_per_s", None)
+
+
+def a_stop_saves_nothing_for_a_backup(disk, args):
+    """To save the whole range would take half a minute."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    client = fill(disk)
+    backup = connect(disk, 2, b"snapshot")
+    model.set("read_mb_per_s", 1, [2])
+    model.set("bad_sector", SIZE - 2 * MIB, [2])
+    client.request(nbd.TRIM, 0, length=SIZE)
+    connect(disk, 2, b"readonly").expect(0, b"\0")
+    disk.servers[2].send_signal(signal.SIGTERM)
+    expect_equal("nbdkit's status", disk.servers[2].wait(60), 0)
+    expect("cannot read" not in disk.errors(2), "it has read up to the range's end")
+    expect_safe(b"x" not in disk.file(2, "volume").read_bytes(), "the volume has erased data")
+    backup.socket.close()
+
+
 def erase_counts(disk, model, length, nodes):
     """Trims as mkfs.ext4 does, 2 GiB at a time; returns the erases of these nodes' media."""
     disk.start(*NODES)
@@ -238,6 +278,8 @@ def main():
             a_hung_trim_spares_its_successor, the_successor_has_an_exclusive_disk,
             a_second_erase_holds_up_nobody, only_the_other_nodes_write_zeros,
             a_stop_leaves_a_whole_volume, a_backup_holds_up_nobody, little_space_holds_up_nobody,
+            a_backup_keeps_no_reserved_space, a_backup_skips_a_trimmed_bad_sector,
+            a_stop_saves_nothing_for_a_backup,
             *[hung_zeros_spare_their_successor, the_log_leaves_space_free,
               short_writes_leave_space_free] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (

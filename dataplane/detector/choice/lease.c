@@ -417,14 +417,19 @@ static bool hears_later_quorum(const struct cn_detector *d)
 }
 
 /** Do we hear every member of the ring that has our quorum? Until the votes of our newest ring are
- * counted, that quorum is of an earlier one. */
+ * counted, that quorum is of an earlier one. And a member's new daemon cannot tell what it has had.
+ */
 static bool hears_all_members(struct cn_detector *d, cn_ns now)
 {
 	bool all = cn_detector_is_counted(d);
 
 	for (uint32_t i = 0; i < d->n && all; i++) {
-		all = i == d->me || !d->node[i].member ||
-		      cn_detector_awaits(d, d->node[i].heartbeat_at + 2 * d->conf.interval_ns, now);
+		const struct cn_detector_node *node = &d->node[i];
+
+		all = i == d->me || !node->member ||
+		      (node->head.incarnation == node->ring_incarnation &&
+			      cn_detector_awaits(
+				      d, node->heartbeat_at + 2 * d->conf.interval_ns, now));
 	}
 	return all;
 }

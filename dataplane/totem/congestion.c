@@ -269,6 +269,8 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 	c->has_overflowed |= c->loss.state == CN_LOSS_SHALLOW;
 	c->has_overflowed &= c->loss.window < c->loss.ceiling && !is_very_long;
 	c->is_long_path &= c->base_hop > HOP_LONG && !c->has_overflowed;
+	/* A rotation repairs so few frames that overflows_long_path() would miss an overflow. */
+	c->is_long_path &= !s->is_rotation || is_very_long;
 	if (!c->is_long_path) {
 		/* The fixed window says nothing about this path, and could overflow it. */
 		c->delay_window = was_long ? 0 : c->delay_window;

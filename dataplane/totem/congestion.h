@@ -19,7 +19,8 @@
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that
  * another flow keeps full is a long path too: a smaller window would only leave that flow the link.
- * But if the fixed window overflows a buffer, the formula applies again.
+ * Below 10 ms the formula still applies if the token rotates, or the fixed window overflows a
+ * buffer.
  *
  * @source Cardwell et al., "BBR: Congestion-Based Congestion Control", ACM Queue 14(5), 2016
  */

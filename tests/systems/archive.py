@@ -14,8 +14,8 @@ import containers
 import vsrun
 
 TREE = os.path.dirname(os.path.dirname(containers.HERE))
-PREVIOUS_VERSION = "0.7.0"
-PREVIOUS_COMMIT = "05b5bbc35996b183b54e121a2f3b274fe13c2359"
+PREVIOUS_VERSION = "0.8.0"
+PREVIOUS_COMMIT = "9c7b3f45c7a04c8290184cc4b28b6dd932221aaf"
 STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
 PREFIX = "/opt/coronet"
 APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"

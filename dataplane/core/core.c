@@ -525,7 +525,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 
 	note_pause(c, now);
 	c->now = now;
-	c->offers_before = c->totem_stats->offers_accepted;
+	c->offers_before = agreed_offers(c);
 	work += take_commands(c);
 	/* Before receiving: what misses the token waits for a whole rotation. */
 	work += take_requests(c);

@@ -54,7 +54,7 @@ struct cn_core {
 	struct cn_stages stages;
 	const struct cn_totem_stats *totem_stats;
 	cn_ns token_interval;   /**< the last that was counted */
-	uint64_t offers_before; /**< those that were accepted before the running step */
+	uint64_t offers_before; /**< agreed_offers() before the running step */
 	cn_ns lone_frame_at;    /**< when a ring of one may multicast an ordered frame again */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
@@ -103,6 +103,12 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 	}
 }
 
+/** @return the offers of AGREED messages that this node has accepted */
+static inline uint64_t agreed_offers(const struct cn_core *c)
+{
+	return c->totem_stats->offers_accepted - c->totem_stats->safe_offers_accepted;
+}
+
 /**
  * Does the outbox wait for the next step? A client in the poll thread gets a message only when the
  * step ends, and sending takes half as long as a hop. In a ring of two, an accepted offer's frame
@@ -111,14 +117,8 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
  */
 static inline bool defers_outbox(const struct cn_core *c)
 {
-	const struct cn_ring *r;
-
-	if (c->totem_stats->offers_accepted == c->offers_before || !c->conf.send_first ||
-		c->n_outbox != 1) {
-		return false;
-	}
-	r = cn_totem_ring(c->totem);
-	return r != NULL && r->n_members == 2 && r->high_delivered == r->high_seq;
+	return agreed_offers(c) != c->offers_before && c->conf.send_first && c->n_outbox == 1 &&
+	       cn_totem_ring(c->totem) != NULL && cn_totem_ring(c->totem)->n_members == 2;
 }
 
 /** Tells the transport what the members do with several links. */

@@ -357,9 +357,10 @@ def forced_quorum(side, *arguments):
     return fault
 
 
-def wakes_beside_newcomer(partner_stops):
+def wakes_beside_newcomer(partner):
     """Nodes 1 and 2 have quorum with the device. Node 1 is dropped in a pause, and node 3 joins
-    node 2. Node 1 wakes, and hears only node 3: node 2 has stopped, or its path is broken."""
+    node 2. When node 1 wakes, node 2 "has stopped", "is cut off" from it, or "has restarted" and
+    reaches only node 1."""
     def fault(hosts):
         hosts.kill(3, signal.SIGTERM)
         hosts.wait(lambda: hosts.is_whole(1), "node 3 is not dropped")
@@ -370,16 +371,21 @@ def wakes_beside_newcomer(partner_stops):
         hosts.start(3)
         hosts.wait(lambda: hosts.is_whole(3), "node 3 does not join")
         hosts.start_application(3)
-        if partner_stops:
+        if partner != "is cut off":
             hosts.kill(2, signal.SIGTERM)
             hosts.wait(lambda: hosts.is_whole(3), "node 3 keeps no quorum alone")
-        else:
-            hosts.cluster.cut(1, 2)
-            hosts.cluster.cut(2, 1)
+        for other in {"is cut off": (1,), "has restarted": (3, ARBITER)}.get(partner, ()):
+            hosts.cluster.cut(other, 2)
+            hosts.cluster.cut(2, other)
+        if partner == "has restarted":
+            hosts.start(2)
         hosts.sleep(1)
         hosts.running.add(1)
         hosts.plug(1)
         hosts.resume(1)
         hosts.sleep(12)
         hosts.cluster.merge()
+        if partner == "has restarted":
+            hosts.wait_whole()
+            hosts.start_application(2)
     return fault

@@ -104,9 +104,10 @@ struct cn_sim_options {
 	const struct cn_knet_net_conf *knet;    /**< links below Totem (knet_net.h); or NULL */
 	/** Bits of indices: nodes whose paths to and from the others carry no long frames. */
 	uint64_t narrow;
-	bool unicast;      /**< ordered frames go to the ring's members only, as with udpu */
-	uint64_t silent;   /**< bit of its index: a node that announces nothing, as Corosync does */
-	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
+	bool unicast;    /**< ordered frames go to the ring's members only, as with udpu */
+	bool embedded;   /**< nodes send before they deliver, as with a client in the poll thread */
+	uint64_t silent; /**< bit of its index: a node that announces nothing, as Corosync does */
+	uint64_t released;    /**< the same for a node with the features of Coronet 0.1.0 */
 	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
 	uint64_t sleeps;      /**< for one that, like 0.6.0, does not announce a hot ring */
 	uint64_t release_070; /**< for one without congestion control and interleaved frames */

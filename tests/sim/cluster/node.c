@@ -540,6 +540,7 @@ static void open_daemon(struct cn_node *n)
 		.delivery_env = n,
 		.source = &cn_load_source,
 		.idle = CN_IDLE_BLOCK,
+		.send_first = n->sim->opt.embedded,
 		.check_ns = n->sim->opt.token};
 	struct cn_effects_conf effects = {.size = sizeof effects};
 	struct cn_channel_conf channel = {.size = sizeof channel,

@@ -31,6 +31,7 @@ void hot_open(struct hot_run *r, const struct hot_ring *ring)
 	o.consensus = CN_MS(1200);
 	o.merge = CN_MS(200);
 	o.unicast = !ring->multicast;
+	o.embedded = ring->embedded;
 	o.silence = o.token;
 	r->safe = ring->safe;
 	r->sim = cn_sim_open(&o);

@@ -23,6 +23,7 @@ struct hot_ring {
 	uint32_t n_nodes;
 	bool safe;
 	bool multicast;
+	bool embedded;
 	bool sleeps;  /**< it is not hot */
 	bool rotates; /**< its token is never parked */
 	bool has_080; /**< node 1 announces what release 0.8.0 does */

@@ -14,6 +14,7 @@
  *     If it is SAFE, each member of that recovery delivers it or none does.
  * H6  A member that misses many frames is named while that lasts, also between idle rounds.
  * H7  A rare sender beside a frequent one takes two hops too, however regular it is.
+ * H13 Of two embedded nodes, the holder delivers an AGREED offer before it sends the frame back.
  */
 #include "dataplane/totem/park_wire.h"
 #include "tests/sim/cluster/faults.h"
@@ -56,6 +57,27 @@ static void check_arrivals(uint32_t n_nodes)
 			&r, "H1", "hops after a quiet", hot_hops_since(&r, from, true), 1);
 	}
 	hot_finish(&r, "arrivals");
+}
+
+/** H13. Sending first would add most of a second hop to that message's time. */
+static void check_embedded_pair(void)
+{
+	const struct cn_trace_rec *rec;
+	struct hot_run r;
+	uint32_t from = 0;
+
+	hot_open(&r, &(struct hot_ring){.n_nodes = 2, .embedded = true});
+	for (uint32_t i = 0; i < 3; i++) {
+		from = r.sim->trace.rec.n;
+		hot_submit(&r, 2 - i % 2);
+		cn_scenario_wait(r.sim, LOW_LOAD);
+	}
+	rec = &r.sim->trace.rec.at[from];
+	while (rec->kind != CN_TR_DELIVER && rec->kind != CN_TR_FRAME_TX) {
+		rec++;
+	}
+	hot_expect_at_most(&r, "H13", "frames before the delivery", rec->kind == CN_TR_FRAME_TX, 0);
+	hot_finish(&r, "embedded_pair");
 }
 
 /** H7. Node 2 sends once whenever it has the token, as in a dialogue. Node 1 does not. */
@@ -374,6 +396,7 @@ static void check_all(void)
 		check_single_losses(n_senders, true);
 	}
 	check_rare_sender();
+	check_embedded_pair();
 	check_lost_handover();
 	check_lost_tokens();
 	check_lost_request();

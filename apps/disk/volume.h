@@ -91,7 +91,12 @@ void cn_volume_fill(const struct cn_record *extent);
  */
 bool cn_volume_read(void *buf, size_t len, uint64_t offset);
 
-/** As cn_volume_read(), but it returns the old data where zeros are deferred. @role any */
+/**
+ * Reads the old data where zeros are deferred, which a backup still has to save.
+ *
+ * @return as cn_volume_read()
+ * @role any
+ */
 bool cn_volume_read_stored(void *buf, size_t len, uint64_t offset);
 
 /**

@@ -10,7 +10,7 @@ from flood_load import FLOOD
 from results import Results
 from section import P50, P99
 from sections import aeron, arrivals, large, leader, replicas, sharing, sharing_hot
-from tables import Table, markdown
+from tables import Table, markdown, turn_ratios
 
 PERCENTILES = {P50: "p50", P99: "p99"}
 DEVICES = {system: arrivals.NODES[system] for system in ("sockets", "xdp")}
@@ -65,10 +65,20 @@ def rival(pair: Pair) -> str:
     return SERIES[pair.other.partition("-")[0]].title.split()[0]
 
 
+def deficit(pair: Pair, results: Results) -> float | None:
+    """Coronet's ratio if the other system leads. A twofold lead counts even if one turn contradicts
+    it, because a single stall of the rival would otherwise hide Coronet's worst case."""
+    theirs, ours = pair.cells(results)
+    turns = turn_ratios(ours, theirs, pair.figure)
+    far_behind = len(turns.samples) > 2 and sorted(turns.samples)[-2] < 1 / 2
+    ratio = turns.median if far_behind else pair.ratio(results)
+    return ratio if ratio and ratio < 1 else None
+
+
 def losses(results: Results, each_once: bool = False) -> list[Pair]:
     """The cases in which another system leads, the furthest first. each_once: only the best case
     of each system."""
-    lost = {pair: ratio for pair in CONTESTED if (ratio := pair.ratio(results)) and ratio < 1}
+    lost = {pair: ratio for pair in CONTESTED if (ratio := deficit(pair, results))}
     shown: dict[str, Pair] = {}
     for pair in sorted(lost, key=lost.__getitem__):
         shown.setdefault(rival(pair) if each_once else pair.detail or pair.title, pair)

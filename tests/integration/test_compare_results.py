@@ -243,6 +243,14 @@ class Noise(unittest.TestCase):
         self.assertEqual(ahead.others_ahead(found, each_once=True).splitlines()[2:],
                          [first, second])
 
+    def test_one_stall_of_a_rival_does_not_hide_its_large_lead(self) -> None:
+        found = made_up_result()
+        row = found["answer"].samples["round trip"]
+        row["embedded"][P99] = [50] * 5
+        for theirs, listed in ([10, 10, 10, 10, 99], True), ([10, 10, 10, 99, 99], False):
+            row["aeron"][P99] = theirs
+            self.assertEqual("Aeron: 10 µs" in ahead.others_ahead(found), listed)
+
 
 class Publishing(unittest.TestCase):
     def setUp(self):

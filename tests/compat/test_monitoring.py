@@ -20,7 +20,7 @@ import vsrun
 # together, and one state or another provokes each kind of element.
 INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]", ".last_change.")
 # Values that are null until they are measured. The healthy state waits for them.
-MEASURED = (".rtt_us", ".rtt_min_us", ".rtt_max_us")
+MEASURED = (".rtt_us", ".rtt_min_us", ".rtt_max_us", ".congestion_window")
 # Values that may be null in any state, like the MTU of a path that is not narrow.
 MOMENTARY = (*MEASURED, ".mtu", ".slow_node", ".last_change.node")
 SHORT_PACKET = ("import socket, sys; "
@@ -108,7 +108,7 @@ def settled(status):
 
 
 def measured(status):
-    """True once a settled ring has measured all its paths."""
+    """True once a settled ring has measured all its paths, and published its window."""
     return settled(status) and not any(path.endswith(MEASURED) and "null" in kind
                                        for path, kind in surface.json_types(status).items())
 

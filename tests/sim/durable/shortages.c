@@ -262,6 +262,7 @@ void shortages_try(void)
 		{"shortage", toggle_shortage}, {"shortage", toggle_shortage},
 		{"snapshots", request_snapshots}, {"restarts", restart_some},
 		{"refill", toggle_refill}, {"pause", pause_writes}};
+	const uint64_t budget = run.sim->max_events;
 
 	memset(&trial, 0, sizeof trial);
 	trial.rng = cn_rng_init(run.sim->opt.seed, 31);
@@ -274,6 +275,8 @@ void shortages_try(void)
 	for (uint32_t i = 0; i < N_STEPS && run.sim->check.n == 0; i++) {
 		const uint64_t which = draw(CN_ARRAY_LEN(steps));
 
+		/* Many sound steps would exhaust one budget, and be taken for a storm. */
+		run.sim->max_events = run.sim->n_events + budget;
 		note(run.slots, "STEP %s", steps[which].name);
 		steps[which].play();
 		judge_logs();

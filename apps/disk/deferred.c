@@ -44,27 +44,46 @@ void cn_deferred_set(uint64_t offset, uint64_t end, enum cn_deferred_step step)
 	pthread_mutex_unlock(&deferred.lock);
 }
 
-void cn_deferred_finish(
-	uint64_t offset, uint64_t len, void (*erase)(uint64_t offset, enum cn_deferred_step how))
+enum cn_deferred_step cn_deferred_claim(uint64_t *offset, uint64_t end)
 {
-	pthread_mutex_lock(&deferred.lock);
-	for (size_t i = offset / CN_DEFERRED_LEN;
-		deferred.n_open != 0 && i < deferred.n_steps && i * CN_DEFERRED_LEN < offset + len;
-		i++) {
-		uint8_t step;
+	uint8_t step = CN_DEFERRED_DONE;
 
+	pthread_mutex_lock(&deferred.lock);
+	for (size_t i = *offset / CN_DEFERRED_LEN;
+		deferred.n_open != 0 && i < deferred.n_steps && i * CN_DEFERRED_LEN < end; i++) {
 		while ((step = deferred.steps[i]) & STEP_RUNNING) {
 			pthread_cond_wait(&deferred.step_ended, &deferred.lock);
 		}
 		if (step != CN_DEFERRED_DONE) {
 			store_step(i, STEP_RUNNING);
-			pthread_mutex_unlock(&deferred.lock);
-			erase(i * CN_DEFERRED_LEN, step);
-			pthread_mutex_lock(&deferred.lock);
-			store_step(i, deferred.steps[i] - STEP_RUNNING);
-			pthread_cond_broadcast(&deferred.step_ended);
+			*offset = i * CN_DEFERRED_LEN;
+			break;
 		}
 	}
+	pthread_mutex_unlock(&deferred.lock);
+	return step;
+}
+
+uint64_t cn_deferred_claim_trims(uint64_t offset, uint64_t end)
+{
+	size_t i = offset / CN_DEFERRED_LEN;
+
+	pthread_mutex_lock(&deferred.lock);
+	while (i < cn_disk_min(end / CN_DEFERRED_LEN, deferred.n_steps) &&
+		deferred.steps[i] == CN_DEFERRED_TRIM) {
+		store_step(i++, STEP_RUNNING);
+	}
+	pthread_mutex_unlock(&deferred.lock);
+	return i * CN_DEFERRED_LEN;
+}
+
+void cn_deferred_release(uint64_t offset, uint64_t end)
+{
+	pthread_mutex_lock(&deferred.lock);
+	for (size_t i = offset / CN_DEFERRED_LEN; i < end / CN_DEFERRED_LEN; i++) {
+		store_step(i, deferred.steps[i] - STEP_RUNNING);
+	}
+	pthread_cond_broadcast(&deferred.step_ended);
 	pthread_mutex_unlock(&deferred.lock);
 }
 

@@ -20,9 +20,20 @@ enum cn_deferred_step { CN_DEFERRED_DONE, CN_DEFERRED_TRIM, CN_DEFERRED_ALLOCATE
  */
 void cn_deferred_set(uint64_t offset, uint64_t end, enum cn_deferred_step step);
 
-/** Calls `erase` for each open step that the range touches, or waits for its thread. @role any */
-void cn_deferred_finish(
-	uint64_t offset, uint64_t len, void (*erase)(uint64_t offset, enum cn_deferred_step how));
+/**
+ * Claims the first open step that the range touches, and moves *offset to its start. It waits for
+ * the steps that another thread has claimed.
+ *
+ * @return what to do in that step; CN_DEFERRED_DONE: none is open
+ * @role any
+ */
+enum cn_deferred_step cn_deferred_claim(uint64_t *offset, uint64_t end);
+
+/** Claims the consecutive trims from `offset` on, without waiting. @return their end @role any */
+uint64_t cn_deferred_claim_trims(uint64_t offset, uint64_t end);
+
+/** Ends claimed steps. One that was set again meanwhile stays open. @role any */
+void cn_deferred_release(uint64_t offset, uint64_t end);
 
 /** @return true while any step is open @role any */
 bool cn_deferred_any(void);

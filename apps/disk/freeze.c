@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #define SAVED_LEN 65536u /**< of a block [bytes] */
+/** Free space below which a backup gives way to the log and to the clients' writes [bytes]. */
+#define FREEZE_RESERVE (128u << 20)
 
 static LIST_HEAD(, cn_frozen) views = LIST_HEAD_INITIALIZER(views);
 /** Guards the views, since deferred zeros are written without the server's lock. */
@@ -54,37 +56,71 @@ static void mark_saved(struct cn_frozen *view, uint64_t block)
 	view->saved[block / CHAR_BIT] |= (uint8_t)(1u << block % CHAR_BIT);
 }
 
-static void save_block(struct cn_frozen *view, uint64_t block)
+static bool needs(const struct cn_frozen *view, uint64_t block)
 {
-	static uint8_t data[SAVED_LEN];
-	const uint64_t offset = block * SAVED_LEN;
-	const size_t len = cn_disk_min(SAVED_LEN, view->size - offset);
+	return view->saved != NULL && block * SAVED_LEN < view->size && !is_saved(view, block);
+}
 
-	mark_saved(view, block);
-	if (cn_volume_free_space() < CN_VOLUME_BACKUP_RESERVE) {
-		lose_view(view, "the file system is nearly full");
-	} else if (cn_volume_next_data(offset, offset + len) != offset + len &&
-		   (!cn_volume_read_stored(data, len, offset) ||
-			   (!cn_disk_is_zero(data, len) &&
-				   pwrite(view->fd, data, len, (off_t)offset) != (ssize_t)len))) {
-		lose_view(view, "a block cannot be saved");
+/** @return how many bytes of a block the views still need */
+static size_t needed_len(uint64_t block)
+{
+	uint64_t end = block * SAVED_LEN;
+
+	pthread_mutex_lock(&views_lock);
+	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
+		end = needs(view, block) && view->size > end ? view->size : end;
+	}
+	pthread_mutex_unlock(&views_lock);
+	return cn_disk_min(SAVED_LEN, end - block * SAVED_LEN);
+}
+
+/** Stores a block in each view that needs it. @param data NULL: it cannot be read */
+static void store_block(uint64_t block, const void *data, size_t len)
+{
+	pthread_mutex_lock(&views_lock);
+	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
+		if (!needs(view, block)) {
+			continue;
+		}
+		mark_saved(view, block);
+		if (cn_volume_free_space() < FREEZE_RESERVE) {
+			lose_view(view, "the file system is nearly full");
+		} else if (data == NULL || pwrite(view->fd, data, len,
+						   (off_t)(block * SAVED_LEN)) != (ssize_t)len) {
+			lose_view(view, "a block cannot be saved");
+		}
+	}
+	pthread_mutex_unlock(&views_lock);
+}
+
+/**
+ * The medium is read without views_lock, or a deferred erase would starve all writes. Whoever
+ * changes the block meanwhile saves it first, so what is read here is then not stored. Nor does a
+ * new view need it: the caller holds the server's lock, or has claimed the block's deferred step.
+ */
+static void save_block(uint64_t block)
+{
+	uint8_t data[SAVED_LEN];
+	const uint64_t offset = block * SAVED_LEN;
+	const size_t len = needed_len(block);
+
+	if (len == 0) {
+		return;
+	}
+	if (cn_volume_next_data(offset, offset + len) == offset + len) {
+		store_block(block, "", 0);
+	} else if (cn_volume_read_stored(data, len, offset)) {
+		store_block(block, data, cn_disk_is_zero(data, len) ? 0 : len);
+	} else {
+		store_block(block, NULL, 0);
 	}
 }
 
 static void save_blocks(uint64_t offset, uint64_t len)
 {
-	pthread_mutex_lock(&views_lock);
-	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
-		const uint64_t end = cn_disk_min(offset + len, view->size);
-
-		for (uint64_t block = offset / SAVED_LEN;
-			view->saved != NULL && block * SAVED_LEN < end; block++) {
-			if (!is_saved(view, block)) {
-				save_block(view, block);
-			}
-		}
+	for (uint64_t block = offset / SAVED_LEN; block * SAVED_LEN < offset + len; block++) {
+		save_block(block);
 	}
-	pthread_mutex_unlock(&views_lock);
 }
 
 /** Erases that are still deferred precede the view, so their blocks count as saved, with zeros. */
@@ -130,18 +166,20 @@ void cn_freeze_end(struct cn_frozen *view)
 
 bool cn_freeze_overlay(struct cn_frozen *view, void *buf, size_t len, uint64_t offset)
 {
+	const uint64_t end = offset + len;
 	bool is_intact;
 
+	/* The volume has shown zeros for a deferred erase, which may be later than the view. */
+	for (uint64_t at = offset - offset % SAVED_LEN; (at = cn_deferred_next(at, end)) < end;
+		at += SAVED_LEN) {
+		save_block(at / SAVED_LEN);
+	}
 	pthread_mutex_lock(&views_lock);
 	for (size_t done = 0, n; done < len && view->saved != NULL; done += n) {
 		const uint64_t at = offset + done;
 
 		n = cn_disk_min(len - done, SAVED_LEN - at % SAVED_LEN);
-		/* The volume has shown zeros for a deferred erase, which is later than the view. */
-		if (!is_saved(view, at / SAVED_LEN) && cn_deferred_next(at, at + n) == at) {
-			save_block(view, at / SAVED_LEN);
-		}
-		if (view->saved != NULL && is_saved(view, at / SAVED_LEN) &&
+		if (is_saved(view, at / SAVED_LEN) &&
 			pread(view->fd, (uint8_t *)buf + done, n, (off_t)at) != (ssize_t)n) {
 			lose_view(view, "a saved block cannot be read");
 		}

@@ -317,6 +317,16 @@ static void announce_change(uint64_t offset, uint64_t len)
 	}
 }
 
+/** A hole reads as zeros before and after an erase, so a backup need not save it. */
+static void announce_erase(uint64_t offset, uint64_t end)
+{
+	for (size_t n; save_range != NULL && (offset = cn_volume_next_data(offset, end)) < end;
+		offset += n) {
+		n = cn_disk_part_len(offset, end, CN_DEFERRED_LEN);
+		announce_change(offset, n);
+	}
+}
+
 /** Trims a range, or zeroes it and keeps its space. @return as erase() */
 static bool clear_range(uint64_t offset, uint64_t len, enum cn_deferred_step how, bool may_write)
 {
@@ -327,7 +337,7 @@ static bool clear_range(uint64_t offset, uint64_t len, enum cn_deferred_step how
 	if ((save_range != NULL || device_cannot_erase) && !may_write) {
 		return false;
 	}
-	announce_change(offset, len);
+	announce_erase(offset, offset + len);
 	if (is_device() && how == CN_DEFERRED_ALLOCATE) {
 		return erase(offset, len, FALLOC_FL_ZERO_RANGE, may_write);
 	}
@@ -345,48 +355,46 @@ static bool clear_range(uint64_t offset, uint64_t len, enum cn_deferred_step how
 	return true;
 }
 
-static void finish_step(uint64_t offset, enum cn_deferred_step how)
-{
-	(void)clear_range(offset, CN_DEFERRED_LEN, how, true);
-}
-
 void cn_volume_finish_erases(uint64_t offset, uint64_t len)
 {
-	cn_deferred_finish(offset, len, finish_step);
+	const uint64_t end = offset + len;
+
+	for (enum cn_deferred_step how;
+		(how = cn_deferred_claim(&offset, end)) != CN_DEFERRED_DONE;) {
+		uint64_t to = offset + CN_DEFERRED_LEN;
+
+		/* A hole has nothing to save or to overwrite, but it may have reserved space. So it
+		 * is erased in the same call as the step before it. */
+		if (how == CN_DEFERRED_TRIM) {
+			to = cn_deferred_claim_trims(to, cn_volume_next_data(to, end));
+		}
+		(void)clear_range(offset, to - offset, how, true);
+		cn_deferred_release(offset, to);
+		offset = to;
+	}
 }
 
 static void apply_erase(uint64_t offset, uint64_t end, enum cn_deferred_step how)
 {
-	uint64_t from = (offset + CN_DEFERRED_LEN - 1) / CN_DEFERRED_LEN * CN_DEFERRED_LEN;
+	const uint64_t from = (offset + CN_DEFERRED_LEN - 1) / CN_DEFERRED_LEN * CN_DEFERRED_LEN;
 	const uint64_t to = end / CN_DEFERRED_LEN * CN_DEFERRED_LEN;
 
 	if (clear_range(offset, end - offset, how, from >= to)) {
+		/* An earlier trim's steps would free the space that this erase has reserved. */
+		cn_deferred_set(from, to, CN_DEFERRED_DONE);
 		return;
 	}
 	(void)clear_range(offset, from - offset, how, true);
 	(void)clear_range(to, end - to, how, true);
-	for (; from < to; from += CN_DEFERRED_LEN) {
-		const uint64_t data =
-			how == CN_DEFERRED_TRIM ? cn_volume_next_data(from, to) : from;
-		const uint64_t hole_len = data - data % CN_DEFERRED_LEN - from;
-
-		/* A hole has nothing to save or to overwrite, but it may have reserved space. */
-		if (hole_len != 0 && save_range != NULL) {
-			(void)erase(from, hole_len, FALLOC_FL_PUNCH_HOLE, false);
-		}
-		from += hole_len;
-		cn_deferred_set(from, cn_disk_min(from + CN_DEFERRED_LEN, to), how);
-	}
+	cn_deferred_set(from, to, how);
 }
 
 void cn_volume_apply(const struct cn_record *record)
 {
 	static uint64_t least_free;
-	/* A backup's saved blocks take space too, and leave only this much. */
-	const uint64_t most = save_range != NULL ? CN_VOLUME_BACKUP_RESERVE : UINT64_MAX;
 
 	/* Deferred zeros hold up the checkpoint, so the log grows until they are written. */
-	if (cn_deferred_any() && cn_volume_free_space() < cn_disk_min(least_free, most)) {
+	if (cn_deferred_any() && cn_volume_free_space() < least_free) {
 		cn_volume_finish_erases(0, UINT64_MAX);
 	}
 	if (record->data != NULL || record->len == 0) {

@@ -17,9 +17,6 @@
 #define CN_DIRECT_ALIGN     65536u
 #define CN_MEDIUM_SPACE_LEN (CN_MEDIUM_READ_MAX + 2 * CN_DIRECT_ALIGN)
 
-/** Free space below which a backup gives way to the log and to the clients' writes [bytes]. */
-#define CN_VOLUME_BACKUP_RESERVE (128u << 20)
-
 /** What a start has found in the volume. */
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,

@@ -6,6 +6,7 @@ requests, also where a node writes the zeros later. programs/bad_volume.c models
 import os
 import select
 import signal
+import socket
 import time
 
 import harness  # noqa: F401
@@ -115,15 +116,75 @@ def a_backup_holds_up_nobody(disk, args):
     after.expect(0, trimmed)
 
 
+def space_in_use(disk, node):
+    """After the deferred zeros. The node writes those of a MiB before it answers an erase in it."""
+    client = connect(disk, node)
+    for at in range(0, SIZE, MIB):
+        client.request(nbd.ZERO, at, length=1, flags=nbd.NO_HOLE)
+    return disk.file(node, "volume").stat().st_blocks * 512
+
+
 def a_backup_keeps_no_reserved_space(disk, _args):
-    """Reserved space looks like a hole, in which a backup has nothing to save."""
+    """Reserved space looks like a hole, in which a backup has nothing to save. Through node 1, the
+    reservation is still deferred on node 2 when the trim comes."""
     disk.start(*NODES)
-    client, backup = connect(disk, 2), connect(disk, 2, b"snapshot")
-    client.request(nbd.ZERO, 0, length=SIZE, flags=nbd.NO_HOLE)
-    expect(disk.file(2, "volume").stat().st_blocks * 512 >= SIZE, "no space is reserved")
-    client.request(nbd.TRIM, 0, length=SIZE)
-    expect(disk.file(2, "volume").stat().st_blocks * 512 < MIB, "the trim has freed no space")
+    backup = connect(disk, 2, b"snapshot")
+    for node in 2, 1:
+        client = connect(disk, node)
+        client.request(nbd.ZERO, 0, length=SIZE, flags=nbd.NO_HOLE)
+        expect(disk.file(node, "volume").stat().st_blocks * 512 >= SIZE, "no space is reserved")
+        client.request(nbd.TRIM, 0, length=SIZE)
+        expect(space_in_use(disk, 2) < MIB, f"the trim through node {node} has freed no space")
     backup.expect(0, bytes(SIZE))
+
+
+def a_reservation_outlasts_an_earlier_trim(disk, args):
+    """The trim was deferred for a backup that has ended. It may still be erasing one MiB."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    client = fill(disk)
+    backup = connect(disk, 2, b"snapshot")
+    model.set("erase_ms", 200, [2])
+    client.request(nbd.TRIM, 0, length=SIZE)
+    connect(disk, 2, b"readonly").expect(0, b"\0")
+    backup.socket.shutdown(socket.SHUT_WR)
+    expect_equal("what a closed connection reads", backup.socket.recv(1), b"")
+    client.request(nbd.ZERO, 0, length=SIZE, flags=nbd.NO_HOLE)
+    connect(disk, 2, b"readonly").expect(0, b"\0")
+    model.set("erase_ms", 1, [2])
+    expect(space_in_use(disk, 2) >= SIZE - 2 * MIB, "the trim has freed the reserved space")
+
+
+def holes_cost_a_backup_no_erases(disk, args):
+    """Each erase may be slow, and one that precedes the deferral would hold up the node."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    disk.start(*NODES)
+    client, content = connect(disk, 2), b"x".ljust(4 * MIB, b"\0") * 8
+    for at in range(0, SIZE, 4 * MIB):
+        client.write(at, b"x")
+    backup = connect(disk, 2, b"snapshot")
+    client.request(nbd.TRIM, 0, length=SIZE)
+    expect_equal("erases for 8 pieces of data", (model.folder(2) / "erases").stat().st_size, 8)
+    backup.expect(0, content)
+    everywhere(disk, 0, bytes(SIZE))
+
+
+def writes_pass_a_slow_save(disk, args):
+    """Node 2 needs a second to save each MiB of the trim. The written block is saved already."""
+    model = Model(disk, args.build)
+    model.set("erase_ms", 1)
+    fill(disk)
+    client, other, backup = connect(disk, 2), connect(disk, 2), connect(disk, 2, b"snapshot")
+    other.write(0, b"y")
+    model.set("read_mb_per_s", 1, [2])
+    client.send(nbd.TRIM, MIB, length=SIZE - MIB)
+    for _ in range(100):
+        other.write(0, b"y")
+    expect(disk.file(2, "volume").read_bytes().endswith(b"x"), "the writes have waited for it")
+    model.set("read_mb_per_s", None)
+    expect_equal("the trim's error", client.error(), 0)
+    backup.expect(0, b"x" * SIZE)
 
 
 def a_backup_skips_a_trimmed_bad_sector(disk, args):
@@ -222,8 +283,8 @@ def a_stop_leaves_a_whole_volume(disk, args):
                     f"the volume of node {node} has erased data")
 
 
-def trim_with_free_space(disk, args, free):
-    """Node 3 has so many bytes free, and needs half a minute for the zeros."""
+def leave_free_space(disk, args, free):
+    """Node 3 has so many bytes free, and needs half a minute to zero the disk."""
     os.mkdir(disk.dir(3))
     disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=1G", "none", disk.dir(3)])
     model = Model(disk, args.build)
@@ -234,13 +295,13 @@ def trim_with_free_space(disk, args, free):
     size = (fs.f_blocks - fs.f_bavail) * fs.f_frsize + free
     disk.cluster.run(3, ["mount", "-o", f"remount,size={size}", disk.dir(3)])
     model.set("zeros_mb_per_s", 1, [3])
-    client.request(nbd.TRIM, MIB, length=SIZE - MIB)
     return model, client
 
 
 def little_space_holds_up_nobody(disk, args):
     """A few writes hardly make the log grow."""
-    model, _ = trim_with_free_space(disk, args, 60 * MIB)
+    model, client = leave_free_space(disk, args, 60 * MIB)
+    client.request(nbd.TRIM, MIB, length=SIZE - MIB)
     connect(disk, 3).write(0, b"served")
     expect(disk.file(3, "volume").read_bytes().endswith(b"x"), "it has waited for the zeros")
     model.set("zeros_mb_per_s", None)
@@ -250,7 +311,8 @@ def little_space_holds_up_nobody(disk, args):
 def write_beside_zeros(disk, args, length, count, free):
     """No checkpoint can trim the log of node 3 before it has written the zeros. The writes would
     fill its file system, and take less time than the zeros, so it has to fall behind."""
-    model, client = trim_with_free_space(disk, args, free)
+    model, client = leave_free_space(disk, args, free)
+    client.request(nbd.TRIM, MIB, length=SIZE - MIB)
     for _ in range(count):
         client.write(0, b"y" * length)
         fs = os.statvfs(disk.file(3, "volume"))
@@ -271,6 +333,19 @@ def short_writes_leave_space_free(disk, args):
     write_beside_zeros(disk, args, 512, 8000, 46 * MIB)
 
 
+def the_log_spares_a_backup(disk, args):
+    """The writes that follow the trim would leave too little space to save its range. They go
+    through node 3, which would otherwise fall behind and be refilled."""
+    model, client = leave_free_space(disk, args, 400 * MIB)
+    backup, writer = connect(disk, 3, b"snapshot"), connect(disk, 3)
+    client.request(nbd.TRIM, MIB, length=SIZE - MIB)
+    for _ in range(300):
+        writer.write(0, b"y" * MIB)
+    model.set("zeros_mb_per_s", None)
+    everywhere(disk, 0, (b"y" * MIB).ljust(SIZE, b"\0"))
+    backup.expect(0, b"x" * SIZE)
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [
@@ -279,9 +354,10 @@ def main():
             a_second_erase_holds_up_nobody, only_the_other_nodes_write_zeros,
             a_stop_leaves_a_whole_volume, a_backup_holds_up_nobody, little_space_holds_up_nobody,
             a_backup_keeps_no_reserved_space, a_backup_skips_a_trimmed_bad_sector,
-            a_stop_saves_nothing_for_a_backup,
+            a_stop_saves_nothing_for_a_backup, a_reservation_outlasts_an_earlier_trim,
+            holes_cost_a_backup_no_erases, writes_pass_a_slow_save,
             *[hung_zeros_spare_their_successor, the_log_leaves_space_free,
-              short_writes_leave_space_free] * args.full)),
+              short_writes_leave_space_free, the_log_spares_a_backup] * args.full)),
         *(part(function, 512 * GIB, (), totem=TOTEM) for function in (
             a_large_disk_is_trimmed, each_erase_is_slow,
             *[only_the_serving_node_writes_zeros] * args.full))])

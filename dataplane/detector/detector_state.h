@@ -196,6 +196,13 @@ static inline bool cn_detector_has_decided(const struct cn_detector *d, uint32_t
 	return cn_heartbeat_is_decided(&d->node[idx].head);
 }
 
+/** @return the votes of the node's choice, and one more if a tie goes to it. @role owner */
+static inline uint64_t cn_detector_choice_votes(const struct cn_detector *d, uint32_t idx)
+{
+	return (uint64_t)d->node[idx].head.choice_votes +
+	       cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE);
+}
+
 /** @return when the node was last heard in every way that the ring needs. @role owner */
 static inline cn_ns cn_detector_heard_at(
 	const struct cn_detector *d, const struct cn_detector_node *node)

@@ -126,10 +126,7 @@ bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node
 
 static enum cn_foresight judge_choice(const struct cn_detector *d, uint32_t idx)
 {
-	return judge(d,
-		(uint64_t)d->node[idx].head.choice_votes +
-			cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE),
-		votes_needed(d, &d->reachable));
+	return judge(d, cn_detector_choice_votes(d, idx), votes_needed(d, &d->reachable));
 }
 
 struct cn_node_set cn_foresee_available(const struct cn_detector *d)

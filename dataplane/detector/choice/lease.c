@@ -405,17 +405,6 @@ bool cn_lease_is_superseded(const struct cn_detector *d)
 	return later;
 }
 
-static bool hears_later_quorum(const struct cn_detector *d)
-{
-	bool later = false;
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		later |= cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
-			 d->node[i].head.quorum_seq > d->node[d->me].head.ring.seq;
-	}
-	return later;
-}
-
 /** Do we hear every member of the ring that has our quorum? Until the votes of our newest ring are
  * counted, that quorum is of an earlier one. And a member's new daemon cannot tell what it has had.
  */
@@ -435,20 +424,40 @@ static bool hears_all_members(struct cn_detector *d, cn_ns now)
 }
 
 /*
- * DEVICE_VOTE. The device's vote counts only until a member has had a later quorum without us. For
- * a member that we do not hear, any outsider's later quorum stands for that. Otherwise a node that
- * wakes would keep its old quorum beside the new one for as long as it gathers.
- *
- * FORCED_QUORUM. While we hear all members, only their own word counts. Votes set by hand also give
- * outsiders a quorum, and beside such a quorum a ring of one would stay withdrawn for ever.
+ * FORCED_QUORUM. Votes set by hand give outsiders a quorum too, and leave us the device. So while
+ * we hear all members, an outsider's later quorum counts only if it needs the device's vote. A ring
+ * of one ignores even that, since beside another device it would stay withdrawn for ever.
+ */
+static bool hears_later_quorum(struct cn_detector *d, cn_ns now)
+{
+	const struct cn_node_set members = cn_detector_members(d);
+	bool later = false;
+	bool needs_device = false;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_heartbeat_head *head = &d->node[i].head;
+
+		if (cn_detector_announces(d, i, CN_HEARTBEAT_QUORATE) &&
+			head->quorum_seq > d->node[d->me].head.ring.seq) {
+			later = true;
+			needs_device |= cn_detector_has_decided(d, i) &&
+					cn_detector_choice_votes(d, i) < head->needed;
+		}
+	}
+	return (needs_device && cn_node_set_count(&members) > 1) ||
+	       (later && !hears_all_members(d, now));
+}
+
+/*
+ * DEVICE_VOTE. The device's vote counts only until a member or an outsider has had a later quorum
+ * without us. Otherwise a node that wakes would keep its old quorum beside the new one.
  */
 static bool has_enough(struct cn_detector *d, const struct cn_node_set *backers, cn_ns now)
 {
 	enum cn_foresight quorum = cn_foresee_quorum(d, backers);
 
 	if (quorum == CN_FORESEE_WITH_DEVICE) {
-		return !cn_lease_is_superseded(d) &&
-		       (!hears_later_quorum(d) || hears_all_members(d, now));
+		return !cn_lease_is_superseded(d) && !hears_later_quorum(d, now);
 	}
 	return quorum == CN_FORESEE_YES;
 }

@@ -13,8 +13,7 @@
 static bool needs_backing(const struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_heartbeat_head *head = &d->node[idx].head;
-	uint64_t votes = (uint64_t)head->choice_votes +
-			 cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE);
+	uint64_t votes = cn_detector_choice_votes(d, idx);
 
 	return head->reports_quorum && !cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE) &&
 	       votes < head->needed;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Votequorum on simulated nodes; see votes.h. A quorum device votes for the ring that has node 1.
+ * Votequorum on simulated nodes; see votes.h.
  */
 #include "tests/sim/quorum/votes.h"
 
@@ -56,9 +56,9 @@ static void end_window(void *env, uint64_t arg)
 	}
 }
 
-static void cast_device(struct cn_vote *vote, bool has_first)
+static void cast_device(struct cn_vote *vote, bool is_favoured)
 {
-	uint32_t cast = vote->conf.device_votes != 0 && has_first ? CN_VOTE_CAST : 0;
+	uint32_t cast = vote->conf.device_votes != 0 && is_favoured ? CN_VOTE_CAST : 0;
 
 	(void)cn_vote_flags(vote, cast, CN_VOTE_CAST & ~cast); /* each view has a report */
 }
@@ -77,7 +77,11 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 	const uint32_t *members, uint32_t n_members)
 {
 	struct cn_voter *voter = &v->voter[n->idx];
+	bool is_favoured = false;
 
+	for (uint32_t i = 0; i < n_members; i++) {
+		is_favoured |= members[i] == v->device_favours + 1;
+	}
 	if (!voter->syncing || voter->ring_seq == 0) {
 		voter->settled = voter->vote;
 	}
@@ -87,7 +91,7 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 		voter->last_man_at = n->sim->now + v->last_man_window;
 		cn_sim_at(n->sim, voter->last_man_at, end_window, n, 0);
 	}
-	cast_device(&voter->vote, members[0] == 1);
+	cast_device(&voter->vote, is_favoured);
 	voter->report = report_of(&voter->vote);
 }
 
@@ -226,7 +230,7 @@ bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, u
 	bool window = cn_vote_view(&vote, ids, n);
 
 	(void)window; /* it would end later */
-	cast_device(&vote, (members & 1) != 0);
+	cast_device(&vote, (members >> v->device_favours & 1) != 0);
 	for (uint32_t i = 0; i < n; i++) {
 		/* A member has its own last_man_standing_window; a new daemon adopts our figure. */
 		bool member = ids[i] != from->self && has_member(from, ids[i]) &&

@@ -49,6 +49,7 @@ struct cn_votes {
 		*file[CN_VOTES_NODES_MAX]; /**< for the next start; NULL: `conf` */
 	uint32_t weight[CN_VOTES_NODES_MAX];
 	cn_ns last_man_window;
+	uint32_t device_favours; /**< index of the node for whose ring a quorum device votes */
 	uint32_t first_report; /**< place in the view, modulo its size; 0: each ring has another */
 	/** Called when a node's view has come into effect. */
 	void (*activated)(void *env, uint32_t idx, bool was_quorate);

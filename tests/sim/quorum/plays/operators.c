@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Plays in which an operator gives a second quorum to nodes beside the ring that has the device's
- * vote. That ring keeps its quorum, and both merge.
+ * vote. That ring keeps its quorum, and both merge. In the last play the device gives it instead.
  */
 #include "tests/sim/quorum/plays/steps.h"
 
@@ -65,11 +65,33 @@ static void play_deaf_half_expects_less(struct cn_untidy *u)
 	expect_later_quorum(u, NODE_4);
 }
 
+/** The device does not tell nodes 1 and 2 that they have lost its vote. They hear nodes 3 and 4,
+ * and are not heard, so no merge ends their quorum. */
+static void play_device_changes_sides(struct cn_untidy *u)
+{
+	cn_operator_begin(u);
+	for (uint32_t i = NODE_1; i <= NODE_2; i++) {
+		cut(u, i, NODE_3, 12 * u->timeout);
+		cut(u, i, NODE_4, 12 * u->timeout);
+	}
+	pass(u, 3 * u->timeout);
+	u->votes.device_favours = NODE_3;
+	restart_twice(u, NODE_4);
+	expect_later_quorum(u, NODE_4);
+	for (uint32_t i = NODE_1; i <= NODE_2; i++) {
+		cn_untidy_lose(u, NODE_3, i, 0, 0);
+		cn_untidy_lose(u, NODE_4, i, 0, 0);
+	}
+	pass(u, 4 * u->sim->opt.interval);
+	expect_quorum(u, 1u << NODE_3 | 1u << NODE_4);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_node_replaces_device, 2, CN_UNTIDY_DEVICE, patient),
 	CN_PLAY(deaf_node_gets_vote, 2, CN_UNTIDY_DEVICE, patient),
 	CN_PLAY(deaf_half_expects_less, 4, CN_UNTIDY_DEVICE, patient),
 	CN_PLAY(deaf_half_expects_less, 4, CN_UNTIDY_DEVICE, NULL),
+	CN_PLAY(device_changes_sides, 4, CN_UNTIDY_DEVICE, patient),
 };
 
 const struct cn_plays cn_plays_of_operators = {plays, CN_ARRAY_LEN(plays)};

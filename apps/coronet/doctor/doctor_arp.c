@@ -70,12 +70,20 @@ static long setting(const struct cn_doctor *x, const char *interface, const char
 	return value;
 }
 
+static bool has_arp_off(const struct cn_doctor *x, const char *interface)
+{
+	char line[CN_DOCTOR_LINE];
+
+	return cn_doctor_read(x, line, "/sys/class/net/%s/flags", interface) &&
+	       (hex(line) & IFF_NOARP) != 0;
+}
+
 /** Notes an interface in the link's network, if it answers for addresses that are not its own. */
 static void suspect(struct search *s, const char *interface)
 {
 	if (s->other[0] == '\0' && strcmp(interface, s->link->interface) != 0 &&
 		setting(s->x, interface, "arp_ignore") == 0 &&
-		setting(s->x, interface, "arp_filter") <= 0) {
+		setting(s->x, interface, "arp_filter") <= 0 && !has_arp_off(s->x, interface)) {
 		(void)snprintf(s->other, sizeof s->other, "%s", interface);
 	}
 }

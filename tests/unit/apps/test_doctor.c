@@ -495,6 +495,9 @@ static void cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evide
 		assert_int_equal(examine(&p), 0);
 		put(remedies[i], "0");
 	}
+	put("/sys/class/net/eth1/flags", "0x1083"); /* `arp off` */
+	assert_int_equal(examine(&p), 0);
+	put("/sys/class/net/eth1/flags", "0x1003");
 	put_routes(0x0a000000, 0xffffff00, 0x0a000101);
 	assert_int_equal(examine(&p), 0);
 	put_routes(0x0a000000, 0xff000000, 0);

@@ -24,6 +24,10 @@
 /** Round trips of a drain. The first rotation still meets the frames of the one before. */
 #define DRAIN_ROUNDS    2u
 #define DRAIN_ROTATIONS 4u
+/** Loss is heavy if its requests nearly fill the token, so that the repair falls behind. */
+#define REQUESTS_HEAVY (CN_WIRE_RTR_MAX * 4 / 5)
+/** Rotations beyond `miss_count` until a lost frame is requested and retransmitted. */
+#define REPAIR_ROTATIONS 3u
 /** A round goes to the members and back. */
 #define ROUND_HOPS 2u
 
@@ -221,6 +225,7 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
+	const uint32_t pipe = frames_in(c, s, pipe_time, s->is_rotation ? c->carried : ceiling);
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {
@@ -229,9 +234,8 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	}
 	window = CN_MAX(window, frames_in(c, s, target, s->most));
 	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
-	t->stats.congestion_events +=
-		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
-			frames_in(c, s, pipe_time, ceiling), r->stable, r->high_seq);
+	t->stats.congestion_events += cn_congestion_loss_update(
+		&c->loss, c->is_loaded ? s->flight : 0, pipe, r->stable, r->high_seq);
 }
 
 /**
@@ -344,6 +348,24 @@ void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool ti
 }
 
 /*
+ * The token does not wait for lost frames, so the rate of a rotation grows with an overflow. A pipe
+ * from that rate would keep the window open. So a rotation counts as carried only when its losses
+ * have had time to show.
+ */
+static void confirm_flight(struct cn_totem *t, uint32_t flight, uint32_t requests)
+{
+	struct cn_congestion *c = &t->congestion;
+
+	if (requests >= REQUESTS_HEAVY) {
+		c->candidate = 0;
+		c->n_repairable = 0;
+	} else if (c->n_repairable++ % ((uint64_t)t->conf.miss_count + REPAIR_ROTATIONS) == 0) {
+		c->carried = CN_MAX(c->carried, c->candidate);
+		c->candidate = CN_MIN(flight, t->ring->limits.window_size);
+	}
+}
+
+/*
  * Frames follow the token, so they may delay only its next rotation. A lost one is requested
  * rotations later, and a window that went on doubling would lose thousands by then. So it grows
  * slowly while the aru stands still.
@@ -360,6 +382,7 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 
 	c->loss.retransmits += retransmits;
 	c->last_flight = flight;
+	confirm_flight(t, flight, CN_MAX(retransmits, tok->n_rtr));
 	take_sample(t, &(struct sample){.rtt = rtt,
 			       .hops = r->n_members,
 			       .is_rotation = true,

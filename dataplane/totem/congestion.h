@@ -14,7 +14,8 @@
  * - A turn of the token can idle the path for one base, so four keep most of the rate. A hot ring
  *   with short messages does without that term.
  * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
- *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
+ *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h). A
+ *   rotation's pipe is at most what one has carried without heavy loss.
  *
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that
@@ -63,6 +64,9 @@ struct cn_congestion {
 	/* The rotating token. */
 	uint32_t sent;         /**< frames of our last visit */
 	uint32_t last_flight;  /**< frames of all members in the last rotation */
+	uint32_t carried;      /**< most frames that a rotation has carried without heavy loss */
+	uint32_t candidate;    /**< the next such number, unless heavy loss shows soon */
+	uint32_t n_repairable; /**< rotations in a row without heavy loss */
 	uint32_t duplicates;   /**< frames that have arrived twice since our last visit */
 	uint32_t heard_window; /**< the smallest window announced since our last visit */
 	bool rotation_drains;  /**< our last visit drained the path */

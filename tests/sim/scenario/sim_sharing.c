@@ -115,6 +115,10 @@ static const struct play {
 				  .n_short = 1}},
 	{as_uncontrolled, {5, CN_FLOOD_ALL, 80000, LINKS(10000, 1000, 48 * KIB), .rtt = CN_US(4200),
 				  .n_short = 1}},
+	{as_uncontrolled, {3, CN_FLOOD_ALL, 20000, LINKS(10000, 200, 48 * KIB),
+				  .links.no_multicast = true, .rtt = CN_MS(4), .n_short = 1}},
+	{as_uncontrolled, {3, CN_FLOOD_ALL, 16000, LINKS(10000, 1000, 96 * KIB),
+				  .links.no_multicast = true, .rtt = CN_US(2500), .n_short = 1}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},
 	{as_by_hand, {3, CN_FLOOD_OWN, 8000, SLOW_PORTS, .n_short = 1}},
@@ -132,7 +136,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
-#define N_SHORT_FORM 19u
+#define N_SHORT_FORM 21u
 
 static void print_result(const struct cn_sharing_result *r)
 {

@@ -12,6 +12,8 @@
 #define VISITS_MIN 3u
 /** A hop that takes longer makes the path long: half of the round trip of 2 ms. */
 #define HOP_LONG CN_MS(1)
+/** With shorter hops, a trial ends any overflow within a fraction of a second. */
+#define HOP_SLOW (HOP_LONG / 4)
 /** From this base on, the search for a smaller window costs more than an overflow. */
 #define BASE_VERY_LONG CN_MS(10)
 /** The wake-up time that a sleeping member adds to a hop. */
@@ -225,7 +227,8 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
-	const uint32_t pipe = frames_in(c, s, pipe_time, s->is_rotation ? c->carried : ceiling);
+	const bool is_slow_rotation = s->is_rotation && c->base_hop > HOP_SLOW;
+	const uint32_t pipe = frames_in(c, s, pipe_time, is_slow_rotation ? c->carried : ceiling);
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {

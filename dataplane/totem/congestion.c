@@ -227,18 +227,20 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
-	const bool is_slow_rotation = s->is_rotation && c->base_hop > HOP_SLOW;
-	const uint32_t pipe = frames_in(c, s, pipe_time, is_slow_rotation ? c->carried : ceiling);
+	const uint32_t proven = s->is_rotation && c->base_hop > HOP_SLOW ? c->carried : ceiling;
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {
 		c->has_queued = c->loaded_rtt > target / 2;
 		window -= s->rtt > target ? window / policy->decay : 0;
 	}
-	window = CN_MAX(window, frames_in(c, s, target, s->most));
+	/* Four bases allow a doubling in each rotation, long before its loss would show. */
+	window = CN_MAX(window, frames_in(c, s, 2 * base + policy->queueing, s->most));
+	window = CN_MAX(window, frames_in(c, s, target, CN_MIN(s->most, 2 * proven)));
 	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
-	t->stats.congestion_events += cn_congestion_loss_update(
-		&c->loss, c->is_loaded ? s->flight : 0, pipe, r->stable, r->high_seq);
+	t->stats.congestion_events +=
+		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
+			frames_in(c, s, pipe_time, proven), r->stable, r->high_seq);
 }
 
 /**

@@ -14,8 +14,9 @@
  * - A turn of the token can idle the path for one base, so four keep most of the rate. A hot ring
  *   with short messages does without that term.
  * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
- *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h). Beyond
- *   a LAN, a rotation's pipe is at most what one has carried without heavy loss.
+ *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
+ * - Beyond a LAN, a rotation's pipe is at most what one has carried without heavy loss. The
+ *   term of four bases allows at most twice that.
  *
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that

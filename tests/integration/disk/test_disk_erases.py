@@ -139,7 +139,8 @@ def a_backup_keeps_no_reserved_space(disk, _args):
 
 
 def a_reservation_outlasts_an_earlier_trim(disk, args):
-    """The trim was deferred for a backup that has ended. It may still be erasing one MiB."""
+    """The trim was deferred for a backup that has ended. An erase that is running still frees
+    its range, which here is one MiB."""
     model = Model(disk, args.build)
     model.set("erase_ms", 1)
     client = fill(disk)

@@ -119,6 +119,10 @@ static const struct play {
 				  .links.no_multicast = true, .rtt = CN_MS(4), .n_short = 1}},
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 16000, LINKS(10000, 1000, 96 * KIB),
 				  .links.no_multicast = true, .rtt = CN_US(2500), .n_short = 1}},
+	{as_uncontrolled, {3, CN_FLOOD_ALL, 12000, LINKS(10000, 100, 48 * KIB),
+				  .links.no_multicast = true, .rtt = CN_MS(4), .n_short = 1}},
+	{as_uncontrolled, {4, CN_FLOOD_ALL, 12000, LINKS(10000, 100, 64 * KIB),
+				  .links.no_multicast = true, .rtt = CN_MS(3), .n_short = 1}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},
 	{as_by_hand, {3, CN_FLOOD_OWN, 8000, SLOW_PORTS, .n_short = 1}},
@@ -136,7 +140,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
-#define N_SHORT_FORM 21u
+#define N_SHORT_FORM 23u
 
 static void print_result(const struct cn_sharing_result *r)
 {

@@ -227,7 +227,9 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
-	const uint32_t proven = s->is_rotation && c->base_hop > HOP_SLOW ? c->carried : ceiling;
+	const uint32_t proven = s->is_rotation && c->base_hop > HOP_SLOW && !c->follows_outage
+					? c->carried
+					: ceiling;
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {
@@ -355,16 +357,19 @@ void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool ti
 /*
  * The token does not wait for lost frames, so the rate of a rotation grows with an overflow. A pipe
  * from that rate would keep the window open. So a rotation counts as carried only when its losses
- * have had time to show.
+ * have had time to show. An outage delays the token too, and its loss says nothing about buffers.
  */
-static void confirm_flight(struct cn_totem *t, uint32_t flight, uint32_t requests)
+static void confirm_flight(struct cn_totem *t, uint32_t flight, uint32_t requests, cn_ns rtt)
 {
 	struct cn_congestion *c = &t->congestion;
+	const bool is_late = rtt > 2 * CN_MAX(c->loaded_rtt, c->base_hop * t->ring->n_members);
 
-	if (requests >= REQUESTS_HEAVY) {
+	c->follows_outage |= is_late && c->n_repairable != 0;
+	if (is_late || requests >= REQUESTS_HEAVY) {
 		c->candidate = 0;
 		c->n_repairable = 0;
 	} else if (c->n_repairable++ % ((uint64_t)t->conf.miss_count + REPAIR_ROTATIONS) == 0) {
+		c->follows_outage &= c->n_repairable == 1;
 		c->carried = CN_MAX(c->carried, c->candidate);
 		c->candidate = CN_MIN(flight, t->ring->limits.window_size);
 	}
@@ -387,7 +392,7 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 
 	c->loss.retransmits += retransmits;
 	c->last_flight = flight;
-	confirm_flight(t, flight, CN_MAX(retransmits, tok->n_rtr));
+	confirm_flight(t, flight, CN_MAX(retransmits, tok->n_rtr), rtt);
 	take_sample(t, &(struct sample){.rtt = rtt,
 			       .hops = r->n_members,
 			       .is_rotation = true,

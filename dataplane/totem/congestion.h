@@ -16,7 +16,7 @@
  * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
  *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
  * - Beyond a LAN, a rotation's pipe is at most what one has carried without heavy loss. The
- *   term of four bases allows at most twice that.
+ *   term of four bases allows at most twice that. Neither holds just after an outage.
  *
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that
@@ -68,6 +68,7 @@ struct cn_congestion {
 	uint32_t carried;      /**< most frames that a rotation has carried without heavy loss */
 	uint32_t candidate;    /**< the next such number, unless heavy loss shows soon */
 	uint32_t n_repairable; /**< rotations in a row without heavy loss */
+	bool follows_outage;   /**< the token was late, and no flight has been confirmed since */
 	uint32_t duplicates;   /**< frames that have arrived twice since our last visit */
 	uint32_t heard_window; /**< the smallest window announced since our last visit */
 	bool rotation_drains;  /**< our last visit drained the path */

@@ -132,6 +132,23 @@ def resources(g):
     return {words[1]: words[2].strip() for words in lines}
 
 
+def stuck_connections(g):
+    """Queue pairs that are ready to send, but for two seconds neither retransmit what their peer
+    lacks nor fail. Soft RoCE of Linux 6.1 leaves one so if its port goes down while it waits for
+    an acknowledgement. Returns their devices and numbers."""
+    def unacknowledged():
+        found = re.findall(r"link (\S+) lqpn (\d+) rqpn (\d+) type RC state RTS "
+                           r"rq-psn (\d+) sq-psn (\d+)", g.run("rdma res show qp".split()).text)
+        expected = {(own, peer, psn) for _, own, peer, psn, _ in found}
+        return {(device, own, psn) for device, own, peer, _, psn in found
+                if (peer, own, psn) not in expected
+                and any(end[:2] == (peer, own) for end in expected)}
+
+    before = unacknowledged()
+    time.sleep(2)
+    return [f"{device} {own}" for device, own, _ in sorted(before & unacknowledged())]
+
+
 def nothing_left(g, before, devices):
     """Waits until devices have no more than they had before."""
     deadline = time.monotonic() + 30

@@ -12,7 +12,7 @@ import time
 
 import durable_book
 from guest_ring import NODES, PATIENCE
-from rdma_ring import Patient, ended_well
+from rdma_ring import Patient, ended_well, stuck_connections
 from vmtest import Failed, checks
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat"))
@@ -173,7 +173,12 @@ def port_down(r, writers):
     write(writers[0], 2)
     r.fault()
     r.g.run(["vmctl", "node", "2", "up"])
-    r.form()
+    try:
+        r.form()
+    except Failed as failure:
+        if stuck := stuck_connections(r.g):
+            raise checks.Void(f"the driver has stopped queue pair {stuck[0]}") from failure
+        raise
     write(writers[2], 2)
     r.wait_stat(3, "bulk_connected", 2)
 

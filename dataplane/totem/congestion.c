@@ -23,6 +23,8 @@
 #define JUMP_TIME    CN_MS(100)
 /** A drain idles the path for a few base round trips, and so comes once in this many of them. */
 #define DRAIN_PERIOD 256u
+/** The window aims at four bases. A round trip of more than so many suggests a longer path. */
+#define BASES_OUTDATED 5u
 /** Round trips of a drain. The first rotation still meets the frames of the one before. */
 #define DRAIN_ROUNDS    2u
 #define DRAIN_ROTATIONS 4u
@@ -255,7 +257,7 @@ static bool overflows_long_path(const struct cn_totem *t)
 
 	return t->ring->stable - loss->from < 4 * loss->ceiling &&
 	       loss->retransmits >
-		       loss->ceiling / 2 + 8 * loss->ceiling * loss->background / CN_LOSS_ALL;
+		       loss->ceiling / 8 + 8 * loss->ceiling * loss->background / CN_LOSS_ALL;
 }
 
 static void take_sample(struct cn_totem *t, const struct sample *s)
@@ -302,7 +304,8 @@ static void take_sample(struct cn_totem *t, const struct sample *s)
 
 /**
  * Round trips far above the base make a drain cheap, and may mean that the base is out of date. A
- * window that is open on a short path has nothing to gain from one.
+ * window that is open on a short path has nothing to gain from one. With an outdated base of
+ * milliseconds, the full interval would leave the window at its floor for seconds.
  *
  * @return the round trips from one drain to the next; a power of two, so that members with
  *         different periods still drain in the same rotations
@@ -311,7 +314,10 @@ static uint32_t drain_period(const struct cn_congestion *c, uint32_t hops)
 {
 	const bool is_open =
 		CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling && !c->is_long_path;
-	const cn_ns interval = DRAIN_PERIOD * CN_MAX(c->base_hop, HOP_NOISE) * hops;
+	const bool seems_longer =
+		!c->is_long_path && c->loaded_rtt > BASES_OUTDATED * c->base_hop * hops;
+	const cn_ns hop = seems_longer ? cn_ns_min(c->base_hop, HOP_LONG) : c->base_hop;
+	const cn_ns interval = DRAIN_PERIOD * CN_MAX(hop, HOP_NOISE) * hops;
 	uint32_t period = is_open ? DRAIN_PERIOD : 2 * DRAIN_ROTATIONS;
 
 	while (period < DRAIN_PERIOD && period * c->loaded_rtt < interval) {

@@ -23,9 +23,10 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 	*l = (struct cn_congestion_loss){.window = ceiling, .ceiling = ceiling, .from = stable};
 }
 
+/** The holding is short, so its share varies more by chance. */
 static uint32_t share_tolerated(const struct cn_congestion_loss *l)
 {
-	return 2 * l->background + SHARE_IGNORED;
+	return (2 * l->background + SHARE_IGNORED) * (l->state == CN_LOSS_HOLDING ? 2 : 1);
 }
 
 static uint32_t period_length(const struct cn_congestion_loss *l)
@@ -68,8 +69,7 @@ static void reduce(struct cn_congestion_loss *l, uint32_t least)
 /** Ends a period of CN_LOSS_HOLDING or CN_LOSS_TRIAL. */
 static void find_cause(struct cn_congestion_loss *l, uint32_t share)
 {
-	/* The holding is short, so its share varies more by chance. */
-	const bool is_lossy = share > share_tolerated(l) * (l->state == CN_LOSS_HOLDING ? 2 : 1);
+	const bool is_lossy = share > share_tolerated(l);
 
 	if (l->state == CN_LOSS_HOLDING && !is_lossy) {
 		l->state = CN_LOSS_DEEP;
@@ -95,7 +95,7 @@ bool cn_congestion_loss_update(
 	const uint32_t least =
 		l->state == CN_LOSS_DEEP ? CN_MAX(pipe, CN_LOSS_WINDOW_MIN) : l->floor;
 	const uint32_t frames = stable - l->from;
-	uint32_t length, share;
+	uint32_t length, share, tolerated;
 
 	/* The repair of frames from before the period says nothing about its window. */
 	if (l->peak == 0) {
@@ -111,8 +111,11 @@ bool cn_congestion_loss_update(
 	}
 	length = period_length(l);
 	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * CN_LOSS_ALL / frames);
+	tolerated = (uint32_t)((uint64_t)length * share_tolerated(l) / CN_LOSS_ALL);
 	if (seeks_cause) {
-		if (frames >= length) {
+		/* A small window costs rate, and more frames cannot undo too much loss. A quarter
+		 * of the period is then enough to estimate the share. */
+		if (frames >= (l->retransmits > tolerated ? length / 4 : length)) {
 			find_cause(l, share);
 			begin_period(l, seq);
 		}
@@ -121,8 +124,7 @@ bool cn_congestion_loss_update(
 	} else if (frames >= length) {
 		grow(l, share);
 		begin_period(l, stable);
-	} else if (l->retransmits >
-		   FRAMES_IGNORED + (uint64_t)length * share_tolerated(l) / CN_LOSS_ALL) {
+	} else if (l->retransmits > FRAMES_IGNORED + tolerated) {
 		reduce(l, least);
 		begin_period(l, seq);
 		return true;

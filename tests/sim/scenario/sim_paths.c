@@ -49,8 +49,10 @@ static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100,
 #define SLOW_HOSTS               LINKS(100, 10000, 8192)
 #define OUTAGE(us, period_us)    .outage = CN_US(us), .outage_period = CN_US(period_us)
 #define DIRECTED_WINDOWS         24u
+#define DIRECTED_PLAYS           3u
 
-/** Each needs a rule of the control. One play decides these. */
+/** Each needs a rule of the control. One outage in a trial can halve the rate of a play, so
+ * these fail by the mean of a few plays of one length. */
 static const struct cn_path_setup directed[] = {
 	/* clang-format off */
 	/* Long paths. */
@@ -77,6 +79,11 @@ static const struct cn_path_setup directed[] = {
 	{RING(8, 0x87, 0), LINKS(63, 21, 368), .rtt = CN_MS(44)},
 	{RING(3, 4, 0), .hot = true, .is_new = true, LINKS(2280, 360, 1909), .rtt = CN_US(3447),
 		.loss_ppm = 45000, .foreign_bytes = 763 * KIB},
+	/* A rotating token behind another flow's queue. */
+	{RING(5, 0x18, 7), .is_new = true, .is_staggered = true, LINKS(602, 276, 4166),
+		.rtt = CN_US(1183), .loss_ppm = 9400, .foreign_bytes = 1454 * KIB},
+	{RING(4, 6, 0), .is_new = true, .is_staggered = true, .links = {161, 54, 1476 * KIB},
+		.rtt = CN_MS(8), .foreign_bytes = 659 * KIB},
 	/* clang-format on */
 };
 
@@ -264,8 +271,9 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 		}
 		check_silence(&path, &with, ret);
 		path.seed = cn_trace_mix(path.seed, n);
-		windows = CN_MIN(2 * windows, WINDOWS_MOST);
-	} while (sum_with < RATE_LEAST * sum_without && !is_directed && ++n < PLAYS_MOST);
+		windows = is_directed ? windows : CN_MIN(2 * windows, WINDOWS_MOST);
+	} while (sum_with < RATE_LEAST * sum_without &&
+		 ++n < (is_directed ? DIRECTED_PLAYS : PLAYS_MOST));
 	if (sum_with >= RATE_LEAST * sum_without) {
 		return;
 	}

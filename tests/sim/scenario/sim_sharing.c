@@ -123,6 +123,8 @@ static const struct play {
 				  .links.no_multicast = true, .rtt = CN_MS(4), .n_short = 1}},
 	{as_uncontrolled, {4, CN_FLOOD_ALL, 12000, LINKS(10000, 100, 64 * KIB),
 				  .links.no_multicast = true, .rtt = CN_MS(3), .n_short = 1}},
+	{as_uncontrolled,
+		{2, CN_FLOOD_OWN, 100000, LINKS(17400, 9100, 206 * KIB), .rtt = CN_US(2200)}},
 	/* The long form begins here. */
 	{as_by_hand, {3, CN_FLOOD_ALL, 8000, SLOW_HOSTS, .n_short = 1}},
 	{as_by_hand, {3, CN_FLOOD_OWN, 8000, SLOW_PORTS, .n_short = 1}},
@@ -140,7 +142,7 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 80000, GBIT(1), .loss_ppm = 50000}},
 };
 
-#define N_SHORT_FORM 23u
+#define N_SHORT_FORM 24u
 
 static void print_result(const struct cn_sharing_result *r)
 {

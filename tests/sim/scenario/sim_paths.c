@@ -49,10 +49,10 @@ static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100,
 #define SLOW_HOSTS               LINKS(100, 10000, 8192)
 #define OUTAGE(us, period_us)    .outage = CN_US(us), .outage_period = CN_US(period_us)
 #define DIRECTED_WINDOWS         24u
-#define DIRECTED_PLAYS           3u
+#define DIRECTED_PLAYS_FOREIGN   3u
 
-/** Each needs a rule of the control. One outage in a trial can halve the rate of a play, so
- * these fail by the mean of a few plays of one length. */
+/** Each needs a rule of the control. One play decides these. Behind another flow's queue, the
+ * rate of a play varies twofold by chance, so there the mean of a few plays does. */
 static const struct cn_path_setup directed[] = {
 	/* clang-format off */
 	/* Long paths. */
@@ -245,6 +245,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	struct cn_path_setup path = is_directed ? directed[seed - 1] : draw(seed);
 	/* To find the cause of a loss takes some 100 round trips, and the allowance has more. */
 	const bool seeks_cause = path.outage != 0 && path.rtt < CN_MS(2);
+	const uint32_t n_directed = path.foreign_bytes != 0 ? DIRECTED_PLAYS_FOREIGN : 1;
+	const uint32_t n_plays = is_directed ? n_directed : PLAYS_MOST;
 	uint32_t windows = is_directed ? DIRECTED_WINDOWS * (seeks_cause ? 4 : 1) : WINDOWS_LEAST;
 	double sum_with = 0, sum_without = 0, sum_dropped = 0;
 	uint32_t n = 0;
@@ -272,8 +274,7 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 		check_silence(&path, &with, ret);
 		path.seed = cn_trace_mix(path.seed, n);
 		windows = is_directed ? windows : CN_MIN(2 * windows, WINDOWS_MOST);
-	} while (sum_with < RATE_LEAST * sum_without &&
-		 ++n < (is_directed ? DIRECTED_PLAYS : PLAYS_MOST));
+	} while (sum_with < RATE_LEAST * sum_without && ++n < n_plays);
 	if (sum_with >= RATE_LEAST * sum_without) {
 		return;
 	}

@@ -4,6 +4,7 @@
  * reload, and numbers that wrap while it stays parked.
  */
 #include "dataplane/totem/congestion.h"
+#include "dataplane/totem/instance.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/seq.h"
@@ -548,6 +549,21 @@ static void congestion__a_flood_finds_its_path_long__the_window_doubles(void **s
 	assert_int_equal(stats(HOLDER)->congestion_window, 34);
 }
 
+static void congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed(void **state)
+{
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	measure_base(8, CN_MS(4));
+	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
+	node(HOLDER)->t->congestion.loss.retransmits = node(HOLDER)->ring->limits.window_size;
+	cn_congestion_round(node(HOLDER)->t, 100, CN_MS(4), false);
+	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
+	for (uint32_t i = 0; i < 8; i++) {
+		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(20), false);
+	}
+	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
+}
+
 /* With the name of a mutant and of a test, it runs that test with that fault. */
 int main(int argc, char **argv)
 {
@@ -576,6 +592,7 @@ int main(int argc, char **argv)
 		TEST(congestion__late_answers_that_vary__make_no_long_path),
 		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
+		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};
 
 	if (argc == 3) {

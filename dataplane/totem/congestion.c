@@ -32,6 +32,8 @@
 #define REQUESTS_HEAVY (CN_WIRE_RTR_MAX * 4 / 5)
 /** Rotations beyond `miss_count` until a lost frame is requested and retransmitted. */
 #define REPAIR_ROTATIONS 3u
+/** A slow rotation's window may grow to so many frames before the path has carried half of them. */
+#define WINDOW_UNPROVEN 128u
 /** A round goes to the members and back. */
 #define ROUND_HOPS 2u
 
@@ -238,9 +240,9 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 		c->has_queued = c->loaded_rtt > target / 2;
 		window -= s->rtt > target ? window / policy->decay : 0;
 	}
-	/* Four bases allow a doubling in each rotation, long before its loss would show. */
-	window = CN_MAX(window, frames_in(c, s, 2 * base + policy->queueing, s->most));
-	window = CN_MAX(window, frames_in(c, s, target, CN_MIN(s->most, 2 * proven)));
+	/* The target allows a doubling in each rotation, long before its loss would show. */
+	window = CN_MAX(window,
+		frames_in(c, s, target, CN_MIN(s->most, CN_MAX(2 * proven, WINDOW_UNPROVEN))));
 	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
 	t->stats.congestion_events +=
 		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
@@ -365,13 +367,13 @@ void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool ti
  * from that rate would keep the window open. So a rotation counts as carried only when its losses
  * have had time to show. An outage delays the token too, and its loss says nothing about buffers.
  */
-static void confirm_flight(struct cn_totem *t, uint32_t flight, uint32_t requests, cn_ns rtt)
+static void confirm_flight(struct cn_totem *t, uint32_t flight, bool is_heavy, cn_ns rtt)
 {
 	struct cn_congestion *c = &t->congestion;
 	const bool is_late = rtt > 2 * CN_MAX(c->loaded_rtt, c->base_hop * t->ring->n_members);
 
 	c->follows_outage |= is_late && c->n_repairable != 0;
-	if (is_late || requests >= REQUESTS_HEAVY) {
+	if (is_late || is_heavy) {
 		c->candidate = 0;
 		c->n_repairable = 0;
 	} else if (c->n_repairable++ % ((uint64_t)t->conf.miss_count + REPAIR_ROTATIONS) == 0) {
@@ -381,12 +383,14 @@ static void confirm_flight(struct cn_totem *t, uint32_t flight, uint32_t request
 	}
 }
 
-/*
+/**
  * Frames follow the token, so they may delay only its next rotation. A lost one is requested
  * rotations later, and a window that went on doubling would lose thousands by then. So it grows
  * slowly while the aru stands still.
+ *
+ * @return true if the rotation has had heavy loss
  */
-static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns rtt)
+static bool take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns rtt)
 {
 	struct cn_congestion *c = &t->congestion;
 	const struct cn_ring *r = t->ring;
@@ -395,10 +399,11 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 	const uint32_t retransmits = CN_MIN(tok->fcc - r->trc - fresh, c->duplicates);
 	const uint32_t flight = fresh + retransmits + c->sent;
 	const uint32_t ahead = CN_MIN(flight, c->last_flight);
+	const bool is_heavy = CN_MAX(retransmits, tok->n_rtr) >= REQUESTS_HEAVY;
 
 	c->loss.retransmits += retransmits;
 	c->last_flight = flight;
-	confirm_flight(t, flight, CN_MAX(retransmits, tok->n_rtr), rtt);
+	confirm_flight(t, flight, is_heavy, rtt);
 	take_sample(t, &(struct sample){.rtt = rtt,
 			       .hops = r->n_members,
 			       .is_rotation = true,
@@ -407,6 +412,7 @@ static void take_rotation(struct cn_totem *t, const struct cn_token *tok, cn_ns 
 			       .most = ahead + (r->aru_count == 0 ? ahead : ahead / 8),
 			       .is_empty = flight <= r->n_members});
 	apply(t);
+	return is_heavy;
 }
 
 /**
@@ -446,6 +452,7 @@ uint32_t cn_congestion_visit(
 {
 	struct cn_congestion *c = &t->congestion;
 	const struct cn_ring *r = t->ring;
+	bool is_heavy = false;
 	uint32_t loss_window;
 
 	if (!is_on(t)) {
@@ -453,11 +460,17 @@ uint32_t cn_congestion_visit(
 	}
 	c->rotation_drains = is_drain_visit(t, tok);
 	if (rotation != 0) {
-		take_rotation(t, tok, rotation);
+		is_heavy = take_rotation(t, tok, rotation);
 	} else {
 		c->last_flight = 0;
 	}
 	loss_window = CN_MIN(c->loss.window, c->heard_window);
+	/* Loss lowers the window again only after the repair. A window that went on overflowing
+	 * would lose frames faster than the token can request them. An open window has only
+	 * background loss, at which a smaller one would cost rate. */
+	if (is_heavy && loss_window < c->loss.ceiling) {
+		loss_window = CN_MIN(loss_window, CN_MAX(c->carried, VISITS_MIN * VISIT_MIN));
+	}
 	c->heard_window = UINT32_MAX;
 	c->duplicates = 0;
 	if (c->rotation_drains) {

@@ -15,8 +15,9 @@
  *   with short messages does without that term.
  * - The *pipe* keeps the path busy: `rate * 2 * base`, or four for a rotation. Loss can take the
  *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
- * - Beyond a LAN, a rotation's pipe is at most what one has carried without heavy loss. The
- *   term of four bases allows at most twice that. Neither holds just after an outage.
+ * - While heavy loss lowers the window, a rotation gets only what one has carried without it.
+ * - Beyond a LAN, that also bounds a rotation's pipe, and twice as many bound the window's growth.
+ *   These two bounds do not hold just after an outage.
  *
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that

@@ -564,6 +564,28 @@ static void congestion__an_overflowed_path_becomes_very_long__the_window_is_fixe
 	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
 }
 
+static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **state)
+{
+	struct cn_token tok = {.token_seq = 30};
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	t->ring->limits.window_size = 512;
+	cn_congestion_start(t);
+	for (uint32_t flight = 17; flight < 200; flight *= 2) {
+		cn_congestion_round(t, flight, CN_US(100), false);
+	}
+	tok.seq = t->ring->sent_seq;
+	tok.n_rtr = CN_WIRE_RTR_MAX;
+	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 200);
+	t->congestion.loss.window = 150;
+	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 51);
+	tok.n_rtr = 0;
+	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 150);
+}
+
 /* With the name of a mutant and of a test, it runs that test with that fault. */
 int main(int argc, char **argv)
 {
@@ -592,6 +614,7 @@ int main(int argc, char **argv)
 		TEST(congestion__late_answers_that_vary__make_no_long_path),
 		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
+		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
 		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};
 

@@ -586,6 +586,18 @@ static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **s
 	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 150);
 }
 
+static void congestion__a_member_announces_a_window__it_limits_one_visit(void **state)
+{
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	cn_congestion_hear(&t->congestion, 4u << CN_ANNOUNCED_WINDOW_SHIFT);
+	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 4);
+	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 10);
+}
+
 /* With the name of a mutant and of a test, it runs that test with that fault. */
 int main(int argc, char **argv)
 {
@@ -614,6 +626,7 @@ int main(int argc, char **argv)
 		TEST(congestion__late_answers_that_vary__make_no_long_path),
 		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
+		TEST(congestion__a_member_announces_a_window__it_limits_one_visit),
 		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
 		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};

@@ -466,8 +466,8 @@ uint32_t cn_congestion_visit(
 	}
 	loss_window = CN_MIN(c->loss.window, c->heard_window);
 	/* Loss lowers the window again only after the repair. A window that went on overflowing
-	 * would lose frames faster than the token can request them. An open window has only
-	 * background loss, at which a smaller one would cost rate. */
+	 * would lose frames faster than the token can request them. While the window is fully open,
+	 * the loss may be background loss, at which a smaller one would only cost rate. */
 	if (is_heavy && loss_window < c->loss.ceiling) {
 		loss_window = CN_MIN(loss_window, CN_MAX(c->carried, VISITS_MIN * VISIT_MIN));
 	}

@@ -411,6 +411,13 @@ class WithVotes(Ring):
         return super().conf(i) + "quorum {\n\tprovider: corosync_votequorum\n}\n"
 
 
+def later_logs(r):
+    """A function that returns what the daemons log from now on. Daemons that start together can
+    interrupt each other's first recovery, and so log that a member has left before any fault."""
+    lengths = {i: len(r.daemons[i].text) for i in NODES}
+    return lambda: "".join(r.daemons[i].text[lengths[i]:] for i in NODES)
+
+
 def outage(g, build):
     """Node 3 is cut off for longer than totem.token, and keeps its place and its quorum."""
     r = WithVotes(g, build, "multicast", "block", "outage", patience="corosync", token=6000)
@@ -422,12 +429,12 @@ def outage(g, build):
         if time.monotonic() > deadline:
             raise Failed(f"node 3 gets no quorum:\n{r.story(3)}")
         time.sleep(0.1)
+    logs = later_logs(r)
     g.run(["ip", "link", "set", "b2", "down"])
     time.sleep(7)
     g.run(["ip", "link", "set", "b2", "up"])
     r.form()
-    if (any("Members left" in r.daemons[i].text for i in NODES)
-            or r.daemons[3].text.count("This partition has quorum") != 1):
+    if re.search("Members left|This partition has no quorum", logs()):
         raise Failed("a member or the quorum was lost:\n" + "".join(r.story(i) for i in NODES))
     r.stop()
     ended_well(r)
@@ -457,6 +464,7 @@ def local_faults(g, build, patience):
     g.run(["ip", "link", "set", "e2", "mtu", "2200"])
     r = WithVotes(g, build, "auto", "block", f"local-{patience}", patience=patience, token=60000)
     r.up()
+    logs = later_logs(r)
     for fault, counter in ((readdress, "reopened"), (shrink, "reopened"), (reset, "port_changes")):
         before = r.stat(3, counter)
         fault()
@@ -465,9 +473,9 @@ def local_faults(g, build, patience):
             if time.monotonic() > deadline:
                 raise Failed(f"{fault.__name__}: node 3 notices nothing:\n{r.story(3)}")
         r.form()
-        if any(re.search("Members left|crashed", r.daemons[i].text) for i in NODES):
+        if re.search("Members left|crashed", logs()):
             raise Failed(f"{fault.__name__}: a living node has left, or is called crashed:\n"
-                         + "".join(r.daemons[i].text[-1500:] for i in NODES))
+                         + logs())
     r.stop()
     ended_well(r)
 

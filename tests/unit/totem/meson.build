@@ -17,7 +17,7 @@ foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install',
     dependencies: dep_cluster), suite: 'unit')
 endforeach
 
-foreach name : ['pack', 'park']
+foreach name : ['congestion', 'pack', 'park']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c', '../../sim/mutants.c',
     dependencies: dep_cluster), suite: 'unit')
 endforeach

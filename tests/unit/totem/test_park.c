@@ -3,85 +3,14 @@
  * The parked token in cases that the simulator does not reach: forged packets, an empty pool, a
  * reload, and numbers that wrap while it stays parked.
  */
-#include "dataplane/totem/congestion.h"
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/seq.h"
 #include "tests/sim/mutants.h"
-#include "tests/unit/totem/token_bed.h"
+#include "tests/unit/totem/park_bed.h"
 
 #include <stdlib.h>
-
-#define HOLDER 2u
-/** Numbers begin here, so that they wrap. */
-#define FIRST (UINT32_MAX - 200u)
-
-static struct cluster_node *node(uint32_t id)
-{
-	return &fx.c.node[id - 1];
-}
-
-static const struct cn_totem_stats *stats(uint32_t id)
-{
-	return cn_totem_stats(node(id)->t);
-}
-
-static cn_ns next_timer(void)
-{
-	cn_ns at = CN_NEVER;
-
-	for (uint32_t id = 1; id <= fx.c.n; id++) {
-		at = cn_ns_min(at, cn_totem_deadline(node(id)->t));
-	}
-	return at;
-}
-
-/** Lets time pass. @return packets carried and timers run */
-static uint32_t pass(cn_ns time)
-{
-	cn_ns end = fx.c.now + time;
-	uint32_t steps = 0;
-
-	for (; fx.c.now < end && (fx.c.first != NULL || next_timer() <= end); steps++) {
-		cluster_run(&fx.c, 1);
-	}
-	fx.c.now = CN_MAX(fx.c.now, end);
-	return steps;
-}
-
-/** Sends a message, which all must deliver within a short time. */
-static void send_one(uint32_t id)
-{
-	uint64_t n = node(id)->n_delivered + 1;
-
-	cluster_send(&fx.c, id, CN_OUT_NORMAL, 64, 0);
-	(void)pass(CN_US(100));
-	for (uint32_t k = 1; k <= fx.c.n; k++) {
-		assert_int_equal(node(k)->n_delivered, n);
-	}
-}
-
-/** Three nodes, with the token parked at HOLDER. more: features beside those of parking. */
-static void open_announcing(uint64_t more)
-{
-	cluster_open(&fx.c, 3, &fx.conf);
-	fx.c.now = CN_SEC(1);
-	cluster_install(&fx.c, FIRST);
-	for (uint32_t id = 1; id <= fx.c.n; id++) {
-		node(id)->ring->token_seq = FIRST - 1;
-		node(id)->ring->stable = node(id)->ring->sent_aru = FIRST;
-	}
-	cluster_sync_done(&fx.c, &(struct cn_limits){.window_size = 50,
-					 .max_messages = 17,
-					 .features = CN_FEATURE_SAFE | CN_FEATURE_PARK |
-						     CN_FEATURE_FRAME_HANDOVER | more});
-	assert_int_equal(cluster_token(&fx.c, 1, tok(FIRST, FIRST, FIRST, 0)), CN_OK);
-	(void)pass(CN_MS(1));
-	send_one(HOLDER);
-	(void)pass(CN_MS(10));
-	assert_int_equal(stats(HOLDER)->token_holder, HOLDER);
-}
 
 static void open_parked(void)
 {
@@ -107,17 +36,6 @@ static enum cn_verdict inject(uint32_t id, const struct cn_park_packet *m)
 
 	cn_park_wire_encode(m, bytes);
 	return cluster_inject(&fx.c, id, bytes, (uint32_t)CN_PARK_WIRE_BYTES(m->n_missing));
-}
-
-/** The ring outlasts its token timeout, and every member can send. */
-static void assert_ring_works(void)
-{
-	(void)pass(2 * fx.conf.token_ns);
-	for (uint32_t id = 1; id <= fx.c.n; id++) {
-		assert_null(node(id)->down);
-		cn_totem_check(node(id)->t);
-		send_one(id);
-	}
 }
 
 static void packet__not_of_this_ring__dropped(void **state)
@@ -480,124 +398,6 @@ static void frame__open_offer_outside_a_recovery__dropped(void **state)
 	assert_ring_works();
 }
 
-/* A peer on the same CPU answers before the holder reads the clock again. */
-static void congestion__answers_within_a_step__the_window_opens(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	assert_int_equal(stats(HOLDER)->congestion_window, 17);
-	cn_congestion_round(node(HOLDER)->t, 17, 0, false);
-	assert_int_equal(stats(HOLDER)->congestion_window, 34);
-	assert_ring_works();
-}
-
-/** Rounds that find the path empty, after one behind a flood on a LAN. */
-static void measure_base(uint32_t n_rounds, cn_ns rtt)
-{
-	cn_congestion_round(node(HOLDER)->t, 17, CN_US(100), false);
-	while (n_rounds-- != 0) {
-		cn_congestion_round(node(HOLDER)->t, 1, rtt, false);
-	}
-}
-
-static void congestion__late_answers__only_many_or_for_long_make_a_long_path(void **state)
-{
-	static const struct {
-		uint32_t n_rounds, rtt_ms;
-		bool is_long;
-	} cases[] = {{7, 10, false}, {8, 10, true}, {1, 500, false}, {2, 45, false}, {2, 55, true}};
-
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
-		measure_base(cases[i].n_rounds, CN_MS(cases[i].rtt_ms));
-		assert_int_equal(stats(HOLDER)->congestion_long_path, cases[i].is_long);
-	}
-}
-
-static void congestion__late_answers_that_vary__make_no_long_path(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	for (uint32_t i = 0; i < 64; i++) {
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(4 + i % 3 * 4), false);
-		assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	}
-}
-
-static void congestion__a_long_path_ends__the_window_starts_small(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	measure_base(8, CN_MS(10));
-	assert_int_equal(stats(HOLDER)->congestion_window, node(HOLDER)->ring->limits.window_size);
-	cn_congestion_round(node(HOLDER)->t, 1, CN_US(100), false);
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	assert_int_equal(stats(HOLDER)->congestion_window, 17);
-}
-
-static void congestion__a_flood_finds_its_path_long__the_window_doubles(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	node(HOLDER)->ring->cbl = 1000;
-	cn_congestion_round(node(HOLDER)->t, 2, CN_US(100), false);
-	for (uint32_t i = 0; i < 8; i++) {
-		assert_int_equal(stats(HOLDER)->congestion_window, 17);
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(10), false);
-	}
-	assert_int_equal(stats(HOLDER)->congestion_window, 34);
-}
-
-static void congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	measure_base(8, CN_MS(4));
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
-	node(HOLDER)->t->congestion.loss.retransmits = node(HOLDER)->ring->limits.window_size;
-	cn_congestion_round(node(HOLDER)->t, 100, CN_MS(4), false);
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	for (uint32_t i = 0; i < 8; i++) {
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(20), false);
-	}
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
-}
-
-static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **state)
-{
-	struct cn_token tok = {.token_seq = 30};
-	struct cn_totem *t;
-
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	t = node(HOLDER)->t;
-	t->ring->limits.window_size = 512;
-	cn_congestion_start(t);
-	for (uint32_t flight = 17; flight < 200; flight *= 2) {
-		cn_congestion_round(t, flight, CN_US(100), false);
-	}
-	tok.seq = t->ring->sent_seq;
-	tok.n_rtr = CN_WIRE_RTR_MAX;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 200);
-	t->congestion.loss.window = 150;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 51);
-	tok.n_rtr = 0;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 150);
-}
-
-static void congestion__a_member_announces_a_window__it_limits_one_visit(void **state)
-{
-	struct cn_totem *t;
-
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	t = node(HOLDER)->t;
-	cn_congestion_hear(&t->congestion, 4u << CN_ANNOUNCED_WINDOW_SHIFT);
-	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 4);
-	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 10);
-}
-
 /* With the name of a mutant and of a test, it runs that test with that fault. */
 int main(int argc, char **argv)
 {
@@ -621,14 +421,6 @@ int main(int argc, char **argv)
 		TEST(offer__across_the_wrap_and_up_to_the_limit__accepted),
 		TEST(offer__holder_has_no_frame_for_it__sent_with_the_token),
 		TEST(frame__open_offer_outside_a_recovery__dropped),
-		TEST(congestion__answers_within_a_step__the_window_opens),
-		TEST(congestion__late_answers__only_many_or_for_long_make_a_long_path),
-		TEST(congestion__late_answers_that_vary__make_no_long_path),
-		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
-		TEST(congestion__a_long_path_ends__the_window_starts_small),
-		TEST(congestion__a_member_announces_a_window__it_limits_one_visit),
-		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
-		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};
 
 	if (argc == 3) {

@@ -231,9 +231,9 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	const cn_ns base = s->is_rotation ? c->base_hop * s->hops : c->round_base;
 	const cn_ns target = CN_MAX(2 * base + policy->queueing, policy->least_bases * base);
 	const cn_ns pipe_time = CN_MAX(2, s->is_rotation ? policy->least_bases : 0) * base;
-	const uint32_t proven = s->is_rotation && c->base_hop > HOP_SLOW && !c->follows_outage
-					? c->carried
-					: ceiling;
+	const uint32_t proven = s->is_rotation && c->base_hop > HOP_SLOW ? c->carried : ceiling;
+	/* A stalled member looks like an outage, so that lifts no bound on the window's growth. */
+	const uint32_t pipe_most = c->follows_outage ? ceiling : proven;
 	uint32_t window = c->delay_window;
 
 	if (c->is_loaded) {
@@ -246,7 +246,7 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 	c->delay_window = CN_MAX(CN_MIN(window, ceiling), policy->floor);
 	t->stats.congestion_events +=
 		cn_congestion_loss_update(&c->loss, c->is_loaded ? s->flight : 0,
-			frames_in(c, s, pipe_time, proven), r->stable, r->high_seq);
+			frames_in(c, s, pipe_time, pipe_most), r->stable, r->high_seq);
 }
 
 /**
@@ -372,6 +372,10 @@ static void confirm_flight(struct cn_totem *t, uint32_t flight, bool is_heavy, c
 	struct cn_congestion *c = &t->congestion;
 	const bool is_late = rtt > 2 * CN_MAX(c->loaded_rtt, c->base_hop * t->ring->n_members);
 
+	/* Outages that return before any flight is confirmed would keep the window small. */
+	if (is_late && c->follows_outage) {
+		c->carried = CN_MAX(c->carried, c->candidate);
+	}
 	c->follows_outage |= is_late && c->n_repairable != 0;
 	if (is_late || is_heavy) {
 		c->candidate = 0;

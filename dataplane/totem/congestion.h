@@ -17,7 +17,7 @@
  *   rest of the window away, but the pipe only if that is shown to help (congestion_loss.h).
  * - While heavy loss lowers the window, a rotation gets only what one has carried without it.
  * - Beyond a LAN, that also bounds a rotation's pipe, and twice as many bound the window's growth.
- *   These two bounds do not hold just after an outage.
+ *   Just after an outage the pipe has no such bound.
  *
  * On a *long path*, with a steady base above 2 ms, the window is fixed at that of flow control.
  * There a repair takes milliseconds, and only a large window keeps the rate meanwhile. A queue that

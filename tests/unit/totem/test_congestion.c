@@ -110,6 +110,31 @@ static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **s
 	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 150);
 }
 
+static void rotate(struct cn_totem *t, uint32_t flight, cn_ns rtt)
+{
+	const struct cn_token tok = {
+		.token_seq = 30, .seq = t->ring->sent_seq + flight, .fcc = t->ring->trc + flight};
+
+	(void)cn_congestion_visit(t, &tok, rtt, 0);
+}
+
+static void congestion__a_member_stalls_as_floods_start__the_growth_stays_bounded(void **state)
+{
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	t->ring->limits.window_size = 512;
+	cn_congestion_start(t);
+	rotate(t, 1, CN_MS(2));
+	rotate(t, 1, CN_MS(2));
+	rotate(t, 50, CN_MS(8));
+	rotate(t, 100, CN_MS(2));
+	rotate(t, 100, CN_MS(2));
+	assert_int_equal(stats(HOLDER)->congestion_window, 128);
+}
+
 static void congestion__a_member_announces_a_window__it_limits_one_visit(void **state)
 {
 	struct cn_totem *t;
@@ -133,6 +158,7 @@ int main(int argc, char **argv)
 		TEST(congestion__a_long_path_ends__the_window_starts_small),
 		TEST(congestion__a_member_announces_a_window__it_limits_one_visit),
 		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
+		TEST(congestion__a_member_stalls_as_floods_start__the_growth_stays_bounded),
 		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};
 

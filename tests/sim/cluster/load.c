@@ -30,6 +30,11 @@
 #define QUEUE_MAX 64u
 /** Most messages that a client sends to the slow readers' group at once. */
 #define FLOOD_MAX 20u
+/**
+ * Most dead clients of a node whose leave is not ordered yet. Without a bound, clients could come
+ * and die faster than the ring orders their leaves, and the run would end before that backlog does.
+ */
+#define DEAD_MAX 1024u
 
 /** What the engine's data half told its control half. */
 struct note {
@@ -304,14 +309,16 @@ static struct cn_client *pick(struct cn_load *l)
 	return NULL;
 }
 
-static uint32_t count_clients(const struct cn_load *l)
+static bool room_for_client(const struct cn_load *l)
 {
-	uint32_t n = 0;
+	uint32_t living = 0;
+	uint32_t dead = 0;
 
 	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
-		n += !c->dead;
+		living += !c->dead;
+		dead += c->dead;
 	}
-	return n;
+	return living < l->sim->opt.n_clients && dead < DEAD_MAX;
 }
 
 static uint32_t draw_length(struct cn_load *l)
@@ -350,7 +357,7 @@ static void act(struct cn_load *l)
 	const struct cn_sim_options *o = &l->sim->opt;
 	struct cn_client *c;
 
-	if (count_clients(l) < o->n_clients) {
+	if (room_for_client(l)) {
 		(void)open_client(l, (uint32_t)cn_rng_below(&l->rng, o->n_groups));
 	}
 	c = pick(l);

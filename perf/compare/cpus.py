@@ -4,6 +4,7 @@ of a result can come from several. If all come from one, nothing is marked."""
 
 import re
 import statistics
+from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from results import Results
@@ -15,9 +16,26 @@ def cpu(machine: str) -> str:
     return machine.partition(",")[0].replace("(R)", "").replace(" Processor", "")
 
 
+def family(model: str) -> str:
+    """Such as Xeon."""
+    return re.sub(r"^(\d+ cores of )?(Intel |AMD )?", "", model).partition(" ")[0]
+
+
+def numbers(results: Results) -> dict[str, str]:
+    """For each CPU, what tells it from the others of its family. The usual one has no number."""
+    uses = Counter(cpu(sheet.machine) for sheet in results.values())
+    seen: Counter[str] = Counter()
+    found = {}
+    for model, _ in uses.most_common():
+        seen[family(model)] += 1
+        found[model] = f" #{seen[family(model)]}" if seen[family(model)] > 1 else ""
+    return found
+
+
 def listed(results: Results, sections: Iterable[str]) -> str:
     """The CPUs of these sections. A number of cores that all have is given once."""
-    models = dict.fromkeys(cpu(results[name].machine) for name in sections if name in results)
+    used = {cpu(results[name].machine) for name in sections if name in results}
+    models = [model + number for model, number in numbers(results).items() if model in used]
     cores = "".join(next(iter(models), "").partition(" cores of ")[:2])
     is_same = all(model.startswith(cores) for model in models)
     return " or ".join(models).replace(f" or {cores}", " or ") if is_same else " or ".join(models)
@@ -30,14 +48,12 @@ def described(results: Results) -> str:
 
 
 def name(results: Results, section: str) -> str:
-    """A CPU's family, such as Xeon, or its whole model if two have the same family."""
-    every = {cpu(sheet.machine) for sheet in results.values()}
+    """A section's CPU in short, such as EPYC or Xeon #2."""
+    every = numbers(results)
     if len(every) < 2 or section not in results:
         return ""
-    families = {model: re.sub(r"^(\d+ cores of )?(Intel |AMD )?", "", model).partition(" ")[0]
-                for model in every}
     own = cpu(results[section].machine)
-    return families[own] if len(set(families.values())) == len(every) else own
+    return family(own) + every[own]
 
 
 def mark(results: Results, section: str) -> str:

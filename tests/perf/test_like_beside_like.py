@@ -81,8 +81,11 @@ class Pages(unittest.TestCase):
         self.assertIn("bulk data (EPYC)", self.page("docs/img/times.svg"))
 
     def test_two_models_of_a_family_are_told_apart(self) -> None:
+        self.add(charts.SHARED, 60, 3)
         self.found["sharing"].machine = "2 cores of Intel Xeon Gold, Linux 1"
-        self.assertEqual(cpus.name(self.found, "sharing"), "2 cores of Intel Xeon Gold")
+        self.assertEqual(cpus.name(self.found, "sharing"), "Xeon #2")
+        self.assertRegex(self.page("README.md"), r"(?s)Xeon unless marked \|.*queues \(Xeon #2\) \|"
+                                                 ".*2 cores of Intel Xeon or Intel Xeon Gold #2")
 
     def test_no_line_joins_two_machines(self) -> None:
         self.add(charts.KILL, 8000, 5)

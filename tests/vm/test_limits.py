@@ -199,8 +199,10 @@ def main():
     # These come last, because they change the guest's hugepages.
     named += [(f"NUMA: {case.name}", functools.partial(numa.check, case=case))
               for case in numa.cases(CARD) if case.short or args.full or args.only]
+    # At a random address the kernel can lie in the only GiB that is free for a hugepage.
     with vmtest.boot_or_skip(nics=["vmxnet3"], iommu=True, hugepages=MEMORY_MIB, memory=GUEST_MIB,
-                             qemu_args=numa.qemu_args(GUEST_MIB), modules=("veth",)) as g:
+                             qemu_args=numa.qemu_args(GUEST_MIB), modules=("veth",),
+                             append="nokaslr") as g:
         os.chmod(g.share_dir, 0o755)
         os.mkdir(f"{g.share_dir}/engines")
         for engine in netns.Coronet.of_build(args.build).engines:

@@ -108,7 +108,7 @@ class Guest:
         pages of 2 MiB. iommu: an Intel IOMMU, for vfio. modules: loaded before anything runs.
         append: to the kernel's command line. nice: of the agent and the commands of run().
         Unavailable if a guest cannot be had here, GuestError if it does not come up."""
-        self.nice = nice
+        self.memory, self.nice = memory, nice
         self.changed = threading.Condition()
         self.processes = {}
         self.n_started = 0

@@ -12,8 +12,9 @@ import time
 
 import durable_book
 from guest_ring import NODES, PATIENCE, deliveries
-from rdma_ring import add_fabric, address, ended_well
+from rdma_ring import add_fabric, address, ended_well, n_unheard_requests
 import rdma_streams
+import vmtest
 import vsrun
 
 # The link, and the nodes whose cables are pulled.
@@ -200,9 +201,22 @@ def added(g, build):
     g.run(["ip", "route", "flush", "table", "102"])
     g.run(["vmctl", "node", "2", "up"])  # with its routes
     r.cables(0, NODES, "up")
-    r.wait_links()
+    try:
+        r.wait_links()
+    except vsrun.Failed as failure:
+        if n := n_unheard_requests(g, "rxe0", "rxe2"):
+            raise vmtest.checks.Void(f"the driver of rxe2 has received none of {n} connection "
+                                     "requests") from failure
+        raise
     r.stop()
     ended_well(r)
+
+
+def added_in_own_guest(like, build):
+    """A device that receives no requests any more would fail every later play in its guest."""
+    with vmtest.boot_or_skip(memory=like.memory, nice=like.nice) as g:
+        add_fabric(g, 0)
+        added(g, build)
 
 
 def locked(g, build):
@@ -243,4 +257,4 @@ def parts(g, args):
             + [("two links, embedded",
                 lambda: cuts(g, args.build, rdma_streams.GCM, True, Embedded)),
                ("two links, locked memory", lambda: locked(g, args.build)),
-               ("two links, added", lambda: added(g, args.build))] * args.full)
+               ("two links, added", lambda: added_in_own_guest(g, args.build))] * args.full)

@@ -149,6 +149,20 @@ def stuck_connections(g):
     return [f"{device} {own}" for device, own, _ in sorted(before & unacknowledged())]
 
 
+def n_unheard_requests(g, sender, receiver):
+    """How many connection requests the kernel of one device sends in five seconds, if that of the
+    other receives none; else 0. Soft RoCE of Linux 6.1 can stay so after a port was down and
+    without its address, whichever program uses it next."""
+    def counts():
+        return [int(g.run(["cat", f"/sys/class/infiniband/{device}/ports/1/{way}/req"]).text)
+                for device, way in ((sender, "cm_tx_msgs"), (receiver, "cm_rx_msgs"))]
+
+    sent, received = counts()
+    time.sleep(5)
+    sent_now, received_now = counts()
+    return sent_now - sent if received_now == received else 0
+
+
 def nothing_left(g, before, devices):
     """Waits until devices have no more than they had before."""
     deadline = time.monotonic() + 30

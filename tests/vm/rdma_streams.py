@@ -122,12 +122,17 @@ def flood(r):
     waits, deadline = r.counter(1, "core.direct_tx_waits"), time.monotonic() + PATIENCE
     before, bytes_before, begin = dropped(), link_bytes(), time.monotonic()
     members[0].ask("direct 200 0", "members=")
-    while max(counts := got()) != 200 or sum(counts) + dropped() - before < 400:
-        r.expect(time.monotonic() < deadline, f"the peers have got {counts} of 200 datagrams, "
-                                              f"and {dropped() - before} were dropped")
+    while True:
+        counts, n_dropped = got(), dropped() - before
+        is_counted = sum(counts) + n_dropped >= 400
+        if (is_counted and max(counts) == 200) or time.monotonic() > deadline:
+            break
+    figures = f"the peers have got {counts} of 200 datagrams, and {n_dropped} were dropped"
+    r.expect(is_counted, f"a loss is not counted: {figures}")
+    r.expect(max(counts) == 200, f"both peers have lost datagrams: {figures}")
     mbit = (link_bytes() - bytes_before) * 8e-6 / (time.monotonic() - begin)
     has_waited = r.counter(1, "core.direct_tx_waits") > waits
-    expect_filled(r.expect, has_waited, dropped() - before, mbit)
+    expect_filled(r.expect, has_waited, n_dropped, mbit)
     durable_book.kill_all(members)
 
 

@@ -12,7 +12,8 @@ import time
 
 import durable_book
 from guest_ring import NODES, PATIENCE, deliveries
-from rdma_ring import add_fabric, address, ended_well, n_unheard_requests
+import leftovers
+from rdma_ring import add_fabric, address, ended_well, receives_no_requests
 import rdma_streams
 import vmtest
 import vsrun
@@ -204,9 +205,9 @@ def added(g, build):
     try:
         r.wait_links()
     except vsrun.Failed as failure:
-        if n := n_unheard_requests(g, "rxe0", "rxe2"):
-            raise vmtest.checks.Void(f"the driver of rxe2 has received none of {n} connection "
-                                     "requests") from failure
+        if receives_no_requests(g, "rxe2", "rxe0"):
+            raise vmtest.checks.Void("the driver of rxe2 sends connection requests, but receives "
+                                     "neither requests nor answers") from failure
         raise
     r.stop()
     ended_well(r)
@@ -214,7 +215,8 @@ def added(g, build):
 
 def added_in_own_guest(like, build):
     """A device that receives no requests any more would fail every later play in its guest."""
-    with vmtest.boot_or_skip(memory=like.memory, nice=like.nice) as g:
+    g = vmtest.boot_or_skip(memory=like.memory, nice=like.nice)
+    with g, leftovers.cleared_on_failure(g):
         add_fabric(g, 0)
         added(g, build)
 

@@ -149,18 +149,20 @@ def stuck_connections(g):
     return [f"{device} {own}" for device, own, _ in sorted(before & unacknowledged())]
 
 
-def n_unheard_requests(g, sender, receiver):
-    """How many connection requests the kernel of one device sends in five seconds, if that of the
-    other receives none; else 0. Soft RoCE of Linux 6.1 can stay so after a port was down and
-    without its address, whichever program uses it next."""
+def receives_no_requests(g, device, peer):
+    """For five seconds both devices send connection requests, but the kernel of the first receives
+    no request and no answer. Soft RoCE of Linux 6.1 can stay in that state after a port was down
+    and without its address, whichever program uses it next."""
     def counts():
-        return [int(g.run(["cat", f"/sys/class/infiniband/{device}/ports/1/{way}/req"]).text)
-                for device, way in ((sender, "cm_tx_msgs"), (receiver, "cm_rx_msgs"))]
+        names = [(device, "cm_tx_msgs/req"), (peer, "cm_tx_msgs/req"),
+                 *((device, f"cm_rx_msgs/{kind}") for kind in ("req", "rep", "rej"))]
+        paths = [f"/sys/class/infiniband/{owner}/ports/1/{name}" for owner, name in names]
+        return [int(word) for word in g.run(["cat", *paths]).text.split()]
 
-    sent, received = counts()
+    before = counts()
     time.sleep(5)
-    sent_now, received_now = counts()
-    return sent_now - sent if received_now == received else 0
+    sent, peer_sent, *received = (now - then for now, then in zip(counts(), before))
+    return sent > 0 and peer_sent > 0 and not any(received)
 
 
 def nothing_left(g, before, devices):

@@ -78,8 +78,10 @@ def check_daemon(host, name, running=True, unit=None):
 def apt(host, words, *said):
     """Runs apt, which must print each of the texts, and leave no package half-configured."""
     output = host.run(f"{APT} {words}")
-    expect_equal(f"not said by apt in\n{output}\n",
-                 [text for text in said if text not in output], [])
+    if missing := [text for text in said if text not in output]:
+        daemons = host.run("grep -sxE 'corosync|coronetd' /proc/[0-9]*/comm || true")
+        raise vsrun.Failed(f"apt does not say {missing}:\n{output}\nrunning daemons: {daemons}\n"
+                           + host.journal())
     expect_equal(f"dpkg's audit after {words}", host.run("dpkg --audit"), "")
 
 

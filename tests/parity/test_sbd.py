@@ -16,6 +16,7 @@ import faults
 import fenced
 import rows
 import sbd
+import voids
 import vsrun
 from rows import Row
 from votes import device
@@ -43,7 +44,8 @@ def table():
         for step in faults.STEPS:
             yield cut(f"stop, {n} nodes", n, step, short=(n, step) == (3, 7.5))
         for step in (0, 7.5):
-            yield cut(f"suicide, {n} nodes", n, step, sbd.Suicide)
+            yield cut(f"suicide, {n} nodes", n, step, sbd.Suicide,
+                      void=voids.no_ring if step else None)
     # With either daemon, chance decides whether sbd reboots after a restart at 2 or 3 s.
     for case, fault in faults.restarts_under_pacemaker((0, 1, 4, 6, 7, 10, 12)):
         yield Row(f"stop, 3 nodes: {case}", fault, hosts=sbd.Sbd)

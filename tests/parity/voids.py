@@ -7,7 +7,8 @@ figures that the cause has kept low, as they are in a usual play. A row names on
 
 
 def no_ring(figures):
-    """On udpu the JOINs of a deaf node can keep the other Corosyncs from completing any ring."""
+    """On udpu the JOINs of a deaf node can keep the other Corosyncs from completing any ring. In a
+    cut in steps each can form a ring of one, and the policy suicide then reboots them all."""
     if figures.get("no service") and not figures.get("dropped"):
         return ("Corosync has formed no working ring",
                 {"split": 1, "dropped": 1, "told no quorum": 1})

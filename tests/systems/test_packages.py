@@ -408,6 +408,8 @@ coronet.Client("127.0.0.1:1", cleartext=True, connect_timeout=0.1)'""")
     def unstoppable(self):
         """Where policy forbids apt to stop a daemon, both swaps finish and say what is left."""
         host = self.beta
+        # Corosync exits if it has to store a ring id just while preinst moves its state directory.
+        wait_for_ring(host)
         host.run("printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin /usr/sbin/policy-rc.d")
         for package, daemon in (("coronet-corosync", "coronetd"), ("corosync", "corosync")):
             apt(host, f"install {package}", "was not stopped and still runs")

@@ -48,7 +48,7 @@ static const struct command {
 		"address\n"
 		"  --profile NAME    default, or latency: a token of 100 ms, busy-polling, "
 		"AES-GCM\n"
-		"  --patience NAME   short for fast failover, corosync for sbd and dlm (auto)\n"
+		"  --patience NAME   short for fast failover, without sbd or dlm (corosync)\n"
 		"  --poll-core CPU   for latency: a CPU that the poll thread has to itself\n"
 		"  --mtu BYTES       the MTU of all ports and switches, for jumbo frames\n"
 		"  --no-encryption   send in the clear, as udpu and udp always do\n"

@@ -55,7 +55,6 @@ static enum cn_exit_status load(struct daemon *d)
 			d->loaded.env.nodeid = d->options.nodeid;
 		}
 		d->loaded.env.is_daemon = true;
-		d->loaded.env.is_corosync = d->is_corosync;
 		d->loaded.env.check = cn_preflight_start;
 		rc = cn_conf_load(d->options.file, &d->loaded.env, &d->loaded.diags,
 			&d->loaded.tree, &d->loaded.conf);

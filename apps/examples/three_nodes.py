@@ -33,6 +33,8 @@ totem {{
     version: 2
     cluster_name: quickstart
     transport: udpu
+    # Fast failover. It is safe unless Pacemaker, sbd or dlm runs on the ring.
+    patience: short
     token: {token}
     token_coefficient: {coefficient}
     interface {{
@@ -208,6 +210,7 @@ def demonstrate(nodes, conf):
     publish(nodes, TEXTS, "first")
 
     title("Node 3 is killed (SIGKILL)")
+    say("The file has `patience: short`, which is safe unless Pacemaker, sbd or dlm runs here.")
     killed = time.monotonic_ns()
     nodes[2].kill()
     for node in nodes[:2]:

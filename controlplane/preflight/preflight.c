@@ -289,10 +289,9 @@ int cn_preflight_without_log(const struct cn_conf_job *j)
 	return rc != 0 ? rc : cn_preflight_quorum(j);
 }
 
-/** Only the daemon knows the name that it runs under, on which the default patience depends. */
 static void check_sbd(const struct cn_conf_job *j)
 {
-	if (j->e->is_daemon && cn_sbd_is_patience_short(j->c) && cn_sbd_is_watchdog_only("")) {
+	if (cn_sbd_is_patience_short(j->c) && cn_sbd_is_watchdog_only("")) {
 		cn_conf_job_warn(j, "totem.patience", CN_SBD_HAZARD);
 	}
 }

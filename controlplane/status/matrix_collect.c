@@ -175,7 +175,7 @@ static uint32_t quorum_flags(const struct cn_snapshot *snap, uint32_t idx)
 		       : 0;
 }
 
-/** No digest covers the patience, which also depends on the daemon's name. */
+/** No digest covers the patience, so heartbeats' own values are compared. */
 static bool has_other_patience(const struct cn_snapshot *snap, uint32_t idx)
 {
 	uint32_t theirs = snap->node[idx].head.patience_ms;

@@ -48,7 +48,9 @@ class Setup:
 
 
 def init_command(build: str, *options: str) -> list[str]:
-    return [os.path.join(build, "apps", "coronet", "coronet"), "init", *options]
+    """The published pauses are those of the short patience. Corosync ignores that key."""
+    return [os.path.join(build, "apps", "coronet", "coronet"), "init", "--patience", "short",
+            *options]
 
 
 def configure_by_init(cluster: netns.Cluster, hosts: Sequence[int], command: Sequence[str],

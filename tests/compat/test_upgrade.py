@@ -31,6 +31,7 @@ import netns
 import vsrun
 import watch_probes
 from checks import expect, expect_safe
+from clusterconf import DEFAULT_PATIENCE
 
 # Messages that each client must get from each node in every mix of versions.
 MESSAGES = 30
@@ -279,12 +280,10 @@ def af_xdp_under_ipsec(args):
 
 
 def mixed_patience(args):
-    """The release drops a silent node after totem.token, and patient nodes must go along."""
+    """The release takes `auto` for the short patience, and patient nodes must go along."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
-    with vsrun.Run(args.build, 3, {"token": 2000}, kind=kinds, extra=release.VOTEQUORUM) as run:
-        for i in (2, 3):
-            run.cluster.set_conf(i, run.cluster.conf(run.cluster.nodes[i]).replace(
-                "\ttoken: 2000\n", "\ttoken: 2000\n\tpatience: corosync\n"))
+    with vsrun.Run(args.build, 3, DEFAULT_PATIENCE | {"token": 2000}, kind=kinds,
+                   extra=release.VOTEQUORUM) as run:
         run.up()
         run.cluster.silence(3, 0)
         run.wait([1, 2])
@@ -354,6 +353,8 @@ def main():
            lambda a: hot_ring.stranger(a, release.beside(a, "0.6.0").old.kind())),
           ("0.6.0: probes", lambda a: probes(release.beside(a, "0.6.0")))] * args.full,
         (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
+        (f"{release.NEWEST}: mixed patience",
+         lambda a: mixed_patience(release.beside(a, release.NEWEST))),
         *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
           ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),

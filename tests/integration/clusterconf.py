@@ -31,6 +31,8 @@ class Knet:
 
 # Settings for every file of this run, unless a part has its own. A script's --hot sets them.
 TOTEM_OF_RUN = {}
+# For `totem`, in a test of what a file without that key does.
+DEFAULT_PATIENCE = {"patience": None}
 
 
 def conf_text(nodes, transport="udpu", totem=None, system=None, extra=""):
@@ -39,8 +41,9 @@ def conf_text(nodes, transport="udpu", totem=None, system=None, extra=""):
     nodes: {nodeid: address, or {link: address}}. totem, system: {key: value}, added to (or
     replacing) what stands there already; None as a value leaves the key out, and a list of
     {key: value} makes subsections. extra: more sections, as text. Neither
-    daemon gets a real-time priority unless `system` says so: sched_rr no, nice level 0."""
-    t = {"version": 2, "cluster_name": "netns", "transport": transport}
+    daemon gets a real-time priority unless `system` says so: sched_rr no, nice level 0. The
+    patience is short, so that a kill costs no timeout; DEFAULT_PATIENCE leaves that key out."""
+    t = {"version": 2, "cluster_name": "netns", "patience": "short", "transport": transport}
     if transport == "knet":
         t.update(crypto_cipher="none", crypto_hash="none")
     t.update({**TOTEM_OF_RUN, **(totem or {})})

@@ -95,6 +95,7 @@ def patience(args):
     """The short one is written only on request, and with a warning."""
     for options, written in (("", []), ("--patience short", ["short"]),
                              ("--patience auto", ["auto"]), ("--profile latency", ["short"]),
+                             ("--profile latency --patience auto", ["auto"]),
                              ("--profile latency --patience corosync", ["corosync"])):
         text, out = Folder(args).written(*options.split(), *ONE_LINK)
         expect(re.findall(r"patience: (\w+)", text) == written, f"{options}:\n{text}")

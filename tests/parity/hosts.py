@@ -19,6 +19,7 @@ import isolate
 import netns
 import vsrun
 from checks import Void, expect, expect_safe
+from clusterconf import DEFAULT_PATIENCE
 
 sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
 
@@ -73,7 +74,7 @@ class Hosts:
         key = netns.Knet(crypto="openssl").totem(self.cluster.keyfile)
         text = netns.conf_text(
             {n: self.cluster.nodes[n].addr for n in self.nodes}, self.transport,
-            (key if self.transport == "knet" else {}) | self.totem | totem,
+            DEFAULT_PATIENCE | (key if self.transport == "knet" else {}) | self.totem | totem,
             self.system | {"state_dir": self.cluster.nodes[node].state_dir},
             f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n")
         name = f"name: node{self.heavy}\n"

@@ -50,8 +50,8 @@ static int examine(const struct cn_conf *c)
 	struct cn_doctor_patient p = {.root = "",
 		.sched_rr = c->system.sched_rr,
 		.exclusive = c->totem.poll_core_exclusive,
-		.token_ms = c->detector.token_ms != 0 ? c->detector.short_patience_ms
-						      : c->totem.silence_ms,
+		.token_ms =
+			c->detector.token_ms != 0 ? c->detector.patience_ms : c->totem.silence_ms,
 		.n_nodes = (uint32_t)c->n_nodes};
 	char names[CN_DOCTOR_CORES][40];
 
@@ -103,7 +103,6 @@ static int run(const char *path, uint32_t nodeid)
 	int status = CN_CMD_FAILED;
 	int err = cn_conf_env_system(&l.env, &l.diags);
 
-	l.env.is_corosync = true; /* for the advice on patience */
 	l.env.check = cn_preflight_check;
 	if (nodeid != 0) {
 		l.env.nodeid = nodeid;

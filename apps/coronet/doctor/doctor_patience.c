@@ -18,9 +18,8 @@ uint32_t cn_doctor_patience(const struct cn_conf *c, const char *root, FILE *out
 	}
 	if (d->patience_ms > d->short_patience_ms) {
 		cn_doctor_note(&x, true,
-			"patience: %sa silent member stays for %u ms, and a node that is cut off "
+			"patience: a silent member stays for %u ms, and a node that is cut off "
 			"keeps its quorum as long",
-			d->patience == CN_CONF_PATIENCE_AUTO ? "under the name corosync " : "",
 			d->patience_ms);
 	} else if (cn_sbd_is_watchdog_only(root)) {
 		cn_doctor_say(&x, false, "patience: " CN_SBD_HAZARD);

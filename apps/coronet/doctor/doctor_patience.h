@@ -15,7 +15,6 @@ struct cn_conf;
  * Prints the patience if it is Corosync's, which no key of the file spells out. A short one is to
  * be fixed if the host has watchdog-only sbd enabled.
  *
- * @param c    loaded as under Corosync's name
  * @param root where etc is: "" on a host
  * @return the number of things to fix
  * @role any

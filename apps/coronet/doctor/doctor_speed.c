@@ -6,6 +6,7 @@
 #include "apps/coronet/doctor/doctor_speed.h"
 
 #include "apps/coronet/doctor/doctor_demands.h"
+#include "rings/base/bits.h"
 #include "rings/process/hugepage_room.h"
 
 #include <inttypes.h>
@@ -151,11 +152,41 @@ static bool jumbo_frames(const struct node *n, struct cn_doctor_advice *a)
 	return true;
 }
 
+/** Pacemaker, dlm and Proxmox VE fence a dropped node, and rely on Corosync's delays for that. */
+static bool may_fence(const char *root)
+{
+	static const char *const signs[] = {"/usr/sbin/pacemakerd", "/usr/local/sbin/pacemakerd",
+		"/run/dlm_controld", "/etc/pve"};
+	const struct cn_doctor_patient host = {.root = root};
+	const struct cn_doctor x = {.p = &host};
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(signs); i++) {
+		if (cn_doctor_exists(&x, signs[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool short_patience(const struct node *n, struct cn_doctor_advice *a)
+{
+	const struct cn_conf_detector *d = &n->conf->detector;
+
+	a->kind = "patience";
+	a->seen = "messages wait for a crashed daemon or a silent host as long as on Corosync";
+	add(a, "`totem.patience: short` on all nodes, and a reload");
+	a->price = "a host that stalls for `totem.token` is dropped, and it is unsafe if "
+		   "Pacemaker, sbd or dlm is added later";
+	return n->conf->n_nodes > 1 && d->patience_ms > d->short_patience_ms &&
+	       !may_fence(n->host->root);
+}
+
 uint32_t cn_doctor_speed(const struct cn_conf *c, const struct cn_doctor_speed_host *host,
 	struct cn_doctor_advice ret[CN_DOCTOR_ADVICE_KINDS])
 {
-	static bool (*const is_missing[CN_DOCTOR_ADVICE_KINDS])(const struct node *,
-		struct cn_doctor_advice *) = {polling, pinning, gcm, hugepages, jumbo_frames};
+	static bool (*const is_missing[CN_DOCTOR_ADVICE_KINDS])(
+		const struct node *, struct cn_doctor_advice *) = {
+		polling, pinning, gcm, hugepages, jumbo_frames, short_patience};
 	struct node node = {.conf = c, .host = host};
 	struct cn_conf with_hugepages = *c;
 	char names[CN_DOCTOR_CORES][40];

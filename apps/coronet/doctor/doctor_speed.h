@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What would make a node faster: polling, pinning, AES-GCM, hugepages and jumbo frames. Each has a
- * price, so the lack of one is no fault of the host.
+ * What would make a node faster: polling, pinning, AES-GCM, hugepages, jumbo frames and the short
+ * patience. Each has a price, so the lack of one is no fault of the host.
  */
 #ifndef CN_DOCTOR_SPEED_H
 #define CN_DOCTOR_SPEED_H
@@ -10,11 +10,11 @@
 #include "apps/coronet/doctor/doctor_host.h"
 
 /** The number of kinds of advice. */
-#define CN_DOCTOR_ADVICE_KINDS 5u
+#define CN_DOCTOR_ADVICE_KINDS 6u
 
 /** What has been seen of the node, beside its configuration. */
 struct cn_doctor_speed_host {
-	const char *root; /**< where proc and sys are: "" on a host */
+	const char *root; /**< where proc, sys and usr are: "" on a host */
 	uint32_t n_cpus;
 	bool has_normal_pages; /**< the running daemon has packet buffers on them */
 	struct cn_doctor_mtus mtus;

@@ -17,7 +17,6 @@ struct cn_conf;
  * Prints that time and timers that fit, if it is too long for the watchdog. That is to be fixed
  * only on a host of Proxmox VE.
  *
- * @param c    loaded as under Corosync's name
  * @param root where etc is: "" on a host
  * @return the number of things to fix
  * @role any

@@ -71,9 +71,8 @@ bool cn_init_conf_set_profile(struct cn_init_conf *c, const char *name)
 
 bool cn_init_conf_is_impatient(const struct cn_init_conf *c)
 {
-	bool is_auto = c->patience == NULL || strcmp(c->patience, "auto") == 0;
-
-	return is_auto ? c->profile == CN_INIT_LATENCY : strcmp(c->patience, "short") == 0;
+	return c->patience == NULL ? c->profile == CN_INIT_LATENCY
+				   : strcmp(c->patience, "short") == 0;
 }
 
 bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
@@ -285,7 +284,7 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 	       check_devices(c) && check_mtu(c) && check_poll_core(c) && check_patience(c);
 }
 
-/** Without the key, a daemon that replaces Corosync has the patience that sbd and dlm need. */
+/** Without the key, a daemon has the patience that sbd and dlm need. */
 static void print_patience(const struct cn_init_conf *c, FILE *out)
 {
 	if (cn_init_conf_is_impatient(c)) {

@@ -20,8 +20,6 @@
 #define HEARTBEATS_PER_TOKEN 10u
 /* A longer token timeout does not slow heartbeats: other nodes may have the default [ms]. */
 #define PACE_MAX_MS 3000u
-/* A file with a shorter totem.token asks for fast failover under any name [ms]. */
-#define PATIENCE_TOKEN_MIN_MS 1000u
 /* What the hold timeout of the shortest token_retransmit comes to [ms]. */
 #define MIN_HOLD_MS 14u
 /* Corosync's flow control until the file or the members say more [packets]. */
@@ -141,22 +139,21 @@ static void detector(struct cn_conf_job *j, uint32_t written_ms)
 	d->interval_us = CN_MIN(base_ms, PACE_MAX_MS) * 1000 / HEARTBEATS_PER_TOKEN;
 }
 
-/** @param written_ms totem.token without the coefficient's part */
-static void patience(struct cn_conf_job *j, uint32_t written_ms)
+static void patience(struct cn_conf_job *j)
 {
 	const struct cn_conf_totem *t = &j->c->totem;
 	struct cn_conf_detector *d = &j->c->detector;
 	uint64_t token_ms = t->token_ms;
 	uint64_t consensus_ms = t->consensus_ms != 0 ? t->consensus_ms : 6 * token_ms / 5;
 	uint64_t corosync_ms = CN_MIN(token_ms, (uint64_t)t->silence_ms) + consensus_ms;
-	bool by_name = d->patience == CN_CONF_PATIENCE_AUTO && j->e->is_corosync &&
-		       written_ms >= PATIENCE_TOKEN_MIN_MS;
 
 	d->patience_ms = d->short_patience_ms;
-	if (by_name || d->patience == CN_CONF_PATIENCE_COROSYNC) {
-		/* A silence counts from the last heartbeat, up to an interval before the fault. */
+	if (d->patience != CN_CONF_PATIENCE_SHORT) {
+		/* A silence counts from the last heartbeat, up to an interval before the fault.
+		 * Adding nothing would give the short patience, which drops a crashed daemon at
+		 * once. */
 		d->patience_ms = clamp(CN_MAX(corosync_ms, (uint64_t)d->short_patience_ms) +
-				       d->interval_us / 1000);
+				       CN_MAX(d->interval_us / 1000, 1u));
 	}
 }
 
@@ -220,7 +217,7 @@ void cn_conf_timers_apply(struct cn_conf_job *j, size_t n_nodes)
 	silence(j);
 	if (has_heartbeats(j)) {
 		detector(j, written_ms);
-		patience(j, written_ms);
+		patience(j);
 	}
 	consensus(j);
 	windows(j);

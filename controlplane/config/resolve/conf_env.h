@@ -22,7 +22,6 @@ struct cn_conf_env {
 	const char *runtime_dir; /**< CORONET_RUNTIME_DIR, or NULL if not set */
 	const char *state_dirs;  /**< STATE_DIRECTORY, a list with colons; or NULL */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
-	bool is_corosync;        /**< the daemon runs under Corosync's name */
 	bool root;               /**< the daemon runs as root */
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
 	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */

@@ -118,9 +118,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		CONF(detector.patience),
 		.help = "Coronet's own. How long a silent member stays in the ring, and counts "
 			"towards quorum. `short`: for `token`. `corosync`: for the token and "
-			"consensus timeouts, which grow with the nodes. `auto`: `corosync` if the "
-			"daemon runs under that name and `token` is at least 1000, otherwise "
-			"`short`. The shortest patience among the members applies."},
+			"consensus timeouts, which grow with the nodes. `auto` means `corosync`. "
+			"The shortest patience among the members applies."},
 	{"totem.token", U32, RUNTIME, .unit = "ms", .deflt = "3000", CONF(totem.token_ms),
 		FLAGS(ZERO),
 		.help = "With the short `patience`, a node that is silent for this time is "

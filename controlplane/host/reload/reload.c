@@ -69,7 +69,6 @@ static int read_conf(struct cn_reload *c, struct cn_conf_names *names, const cha
 		e.silent = true;
 		e.nodeid = c->resolver.conf.host->nodeid;
 		e.is_daemon = true;
-		e.is_corosync = c->resolver.conf.host->is_corosync;
 		e.check = c->resolver.conf.host->check;
 		e.runtime_dir = c->resolver.conf.host->runtime_dir;
 		e.state_dirs = c->resolver.conf.host->state_dirs;

@@ -14,6 +14,7 @@ import findings
 import netns
 import vsrun
 from checks import expect
+from clusterconf import DEFAULT_PATIENCE
 from failover_run import ALL, WAIT_S, Watched
 
 
@@ -30,6 +31,19 @@ def outage(args, kind):
         run.expect_quorum_kept(run.nodes)
         run.expect_no_change(run.nodes)
         return run.end()
+
+
+def by_default(args, totem, patience_ms, program="apps/coronetd/coronetd"):
+    """A file without the key keeps a silent node as long as Corosync does."""
+    kind = netns.Coronet.of_build(args.build)
+    kind.daemon = os.path.join(args.build, program)
+    with netns.Cluster(dict.fromkeys(ALL, kind), totem=DEFAULT_PATIENCE | totem) as cluster:
+        cluster.start()
+        cluster.wait_ring(ALL)
+        cluster.silence(3, 0)
+        cluster.wait_log(1, "Node 3 left the ring")
+        expect(f"Node 3 left the ring: no heartbeat within {patience_ms} ms" in cluster.log_text(1),
+               cluster.log_text(1))
 
 
 def replugged(args):
@@ -101,11 +115,11 @@ def two_tie_breakers(args):
 def other_patience(args):
     with Watched(args, {"token": 1000}) as run:
         run.cluster.set_conf(3, run.cluster.conf(run.cluster.nodes[3]).replace(
-            "\ttoken: 1000\n", "\ttoken: 1000\n\tpatience: corosync\n"))
+            "\tpatience: short\n", ""))
         run.begin(ALL)
         findings.finds(run, 1, "config", "totem.patience")
-        advice = run.cluster.run(1, [os.path.join(args.build, "apps/coronet/coronet"), "doctor",
-                                     run.cluster.nodes[1].conf], check=False).stdout
+        advice = run.cluster.run(3, [os.path.join(args.build, "apps/coronet/coronet"), "doctor",
+                                     run.cluster.nodes[3].conf], check=False).stdout
         expect("a silent member stays for 3730 ms" in advice, advice)
 
 
@@ -123,7 +137,7 @@ def corosyncs_name(args):
 
 def clean_stop(args):
     """A patient daemon delays its exit, so that it cannot be back sooner than Corosync."""
-    with Watched(args, {"patience": "corosync"}, nodes=1) as run:
+    with Watched(args, DEFAULT_PATIENCE, nodes=1) as run:
         run.up()
         began = time.monotonic()
         run.cluster.stop()
@@ -136,6 +150,10 @@ def main():
     vsrun.parts(args, [
         *((f"{part.__name__.replace('_', ' ')}, {kind.name}", functools.partial(part, kind=kind))
           for part in (outage, unused_path) for kind in kinds),
+        ("by default", lambda a: by_default(a, {}, 8330)),
+        ("by default, a short token", lambda a: by_default(a, {"token": 500}, 2580)),
+        ("by default, embedded",
+         lambda a: by_default(a, {"token": 500}, 2580, "tests/integration/embedded_node")),
         ("a node is plugged back", replugged),
         ("a deaf rival", deaf_rival),
         ("two tie breakers", two_tie_breakers),

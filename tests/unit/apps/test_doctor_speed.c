@@ -4,15 +4,21 @@
  */
 #include "apps/coronet/doctor/doctor_speed.h"
 
+#include "rings/base/bits.h"
+
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 /* after those that it wants before it */
 #include <cmocka.h>
 
 static struct cn_conf conf;
 static struct cn_doctor_speed_host host;
-static struct cn_conf_node nodes[1];
+static struct cn_conf_node nodes[2];
 
 /** A node that lacks nothing, on a host without a free hugepage. */
 static int tuned(void **state)
@@ -137,6 +143,32 @@ static void cn_doctor_speed__short_frames__the_settings_of_the_transport(void **
 	expect_only("jumbo_frames", "4200 on the interfaces and switches, no `totem.netmtu`");
 }
 
+static void cn_doctor_speed__corosyncs_patience__short_is_advised_without_pacemaker(void **state)
+{
+	static const char *const folders[] = {"usr", "usr/sbin", "usr/sbin/pacemakerd"};
+	char root[] = "/tmp/doctor_speed.XXXXXX";
+	int fd;
+
+	(void)state;
+	conf.detector = (struct cn_conf_detector){.short_patience_ms = 3000, .patience_ms = 8330};
+	expect_nothing(); /* a single node waits for nobody */
+	conf.n_nodes = 2;
+	expect_only("patience", "`totem.patience: short`");
+	host.root = mkdtemp(root);
+	fd = open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	for (size_t i = 0; i < CN_ARRAY_LEN(folders); i++) {
+		assert_int_equal(mkdirat(fd, folders[i], 0700), 0);
+	}
+	expect_nothing();
+	for (size_t i = CN_ARRAY_LEN(folders); i > 0; i--) {
+		assert_int_equal(unlinkat(fd, folders[i - 1], AT_REMOVEDIR), 0);
+	}
+	assert_int_equal(close(fd), 0);
+	assert_int_equal(rmdir(root), 0);
+	conf.detector.patience_ms = 3000;
+	expect_nothing();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -149,6 +181,9 @@ int main(void)
 			cn_doctor_speed__normal_pages__names_what_keeps_hugepages_away, tuned),
 		cmocka_unit_test_setup(
 			cn_doctor_speed__short_frames__the_settings_of_the_transport, tuned),
+		cmocka_unit_test_setup(
+			cn_doctor_speed__corosyncs_patience__short_is_advised_without_pacemaker,
+			tuned),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,6 @@ static uint32_t examine(const char *root, uint32_t n_nodes, const char *totem)
 	(void)fputs("}\n", f);
 	(void)fclose(f);
 	cn_fake_host(&host);
-	host.is_corosync = true;
 	assert_int_equal(
 		cn_conf_parse_text(&tree, &diags, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&tree), 0);

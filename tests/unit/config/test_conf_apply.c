@@ -425,20 +425,22 @@ static void cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs(void **sta
 	cn_conf_diag_fini(&d);
 }
 
-static void cn_conf_apply__patience__by_name_token_and_key(void **state)
+static void cn_conf_apply__patience__short_only_if_written(void **state)
 {
 	static const struct {
 		const char *text;
-		bool is_corosync;
 		uint32_t short_ms, patience_ms;
 	} table[] = {
-		{TOTEM(BEATS) THREE, false, 3000, 3000},
-		{TOTEM(BEATS) THREE, true, 3000, 3650 + 4380 + 300},
-		{TOTEM(BEATS "patience: short\n") THREE, true, 3000, 3000},
-		{TOTEM(BEATS "patience: corosync\n") THREE, false, 3000, 3650 + 4380 + 300},
-		{TOTEM(BEATS "token: 999\n") THREE, true, 999, 999},
-		{TOTEM(BEATS "token: 1000\n") THREE, true, 1000, 1650 + 1980 + 100},
-		{TOTEM(BEATS "token_coefficient: 650\nconsensus: 4380\n") THREE, true, 8030, 8330},
+		{TOTEM(BEATS) THREE, 3000, 3650 + 4380 + 300},
+		{TOTEM(BEATS "patience: auto\n") THREE, 3000, 3650 + 4380 + 300},
+		{TOTEM(BEATS "patience: short\n") THREE, 3000, 3000},
+		{TOTEM(BEATS "patience: corosync\n") THREE, 3000, 3650 + 4380 + 300},
+		{TOTEM(BEATS "token: 500\n") THREE, 500, 1150 + 1380 + 50},
+		{TOTEM(BEATS "token: 1000\n") THREE, 1000, 1650 + 1980 + 100},
+		{TOTEM(BEATS "token_coefficient: 650\nconsensus: 4380\n") THREE, 8030, 8330},
+		{TOTEM(BEATS "token: 5\ntoken_coefficient: 0\nconsensus: 100\nidle: spin\n"
+			     "poll_core: 0\npoll_core_exclusive: yes\n") THREE,
+			105, 106},
 	};
 	struct cn_conf_env e;
 
@@ -449,7 +451,6 @@ static void cn_conf_apply__patience__by_name_token_and_key(void **state)
 		struct cn_conf_diags d = {0};
 		struct cn_conf conf = {0};
 
-		e.is_corosync = table[i].is_corosync;
 		assert_int_equal(apply_on(&e, table[i].text, &t, &d, &conf), 0);
 		assert_int_equal(conf.detector.short_patience_ms, table[i].short_ms);
 		assert_int_equal(conf.detector.patience_ms, table[i].patience_ms);
@@ -673,7 +674,7 @@ int main(void)
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
 		cmocka_unit_test(cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs),
-		cmocka_unit_test(cn_conf_apply__patience__by_name_token_and_key),
+		cmocka_unit_test(cn_conf_apply__patience__short_only_if_written),
 		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),
 		cmocka_unit_test(cn_conf_apply__many_subsystems__refused_with_logging_status),

@@ -36,7 +36,6 @@ static struct cn_detector_conf settings(const char *totem, const char *nodes)
 	(void)snprintf(text, sizeof text,
 		"totem {\nversion: 2\ncluster_name: a\n%s}\nnodelist {\n%s}\n", totem, nodes);
 	cn_fake_host(&host);
-	host.is_corosync = true;
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	assert_int_equal(cn_conf_apply(&t, &host, &d, &conf), 0);

@@ -7,6 +7,7 @@
 
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/log/log.h"
+#include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -53,6 +54,26 @@ static bool op_allowed(void *env, uint32_t uid, uint32_t gid)
 	return cn_cmap_conf_allowed(cn_cmap_store_map(c->keys), uid, gid);
 }
 
+/**
+ * A member that has seen a regular configuration gets an answer by that ring's shared keys: this
+ * thread installs them before it takes its turns in the synchronisation.
+ */
+static enum cn_cs find_record(struct cn_control *c, const void *body, uint32_t len)
+{
+	struct cn_ipc_cpg_name name;
+
+	if (len != sizeof name) {
+		return CN_CS_INVALID_PARAM;
+	}
+	memcpy(&name, body, sizeof name);
+	if (name.len > sizeof name.value) {
+		return CN_CS_NAME_TOO_LONG;
+	}
+	return cn_group_registry_has_record(cn_cmap_store_map(c->keys), name.value, name.len)
+		       ? CN_CS_OK
+		       : CN_CS_NOT_EXIST;
+}
+
 static void op_ask(
 	void *env, uint64_t client, uint16_t service, uint16_t type, const void *body, uint32_t len)
 {
@@ -60,6 +81,11 @@ static void op_ask(
 	const struct cn_loader_engine *e = cn_loader_find(c->planes.loader, service);
 
 	cn_assert(e != NULL);
+	/* The cpg engine knows nothing of the shared keys. */
+	if (service == CN_SERVICE_CPG && type == CN_ASK_CPG_RECORD) {
+		cn_server_reply(c->server, client, find_record(c, body, len), NULL, 0);
+		return;
+	}
 	if (e->engine->control == NULL || e->engine->control->request == NULL) {
 		cn_server_reply(c->server, client, CN_CS_NOT_SUPPORTED, NULL, 0);
 		return;

@@ -47,6 +47,17 @@ bool cn_group_registry_read_record(
 	       strcmp(ret->name, space + 1) == 0 && strcmp(cn_group_key(ret->name).text, key) == 0;
 }
 
+bool cn_group_registry_has_record(struct cn_map *keys, const void *name, size_t len)
+{
+	char shown[CN_GROUP_NAME_TEXT_MAX] = "";
+	struct cn_group_record record;
+
+	len = CN_MIN(len, sizeof shown - 1);
+	memcpy(shown, name, len);
+	cn_printable_filter(shown, len);
+	return cn_group_registry_read_record(keys, cn_group_key(shown).text, &record);
+}
+
 static bool is_named(const struct cn_status *s, const struct cn_status_replica *r, const char *name)
 {
 	return strcmp(cn_status_str(s, (struct cn_status_str){r->group}), name) == 0;

@@ -47,6 +47,9 @@ struct cn_group_record cn_group_registry_make_record(
 bool cn_group_registry_read_record(
 	struct cn_map *keys, const char *key, struct cn_group_record *ret);
 
+/** @param name [len] any bytes. @return whether that group is recorded @role control */
+bool cn_group_registry_has_record(struct cn_map *keys, const void *name, size_t len);
+
 /**
  * Adds the groups to a status that are recorded and absent.
  *

@@ -76,7 +76,12 @@ enum cn_ask_cpg {
 	/** Body struct cn_ask_cpg_iter; answer struct cn_rep_cpg_iter_next, empty at the end. */
 	CN_ASK_CPG_ITER_NEXT = 3,
 	/** Body struct cn_ask_cpg_iter; no body in the answer. */
-	CN_ASK_CPG_ITER_FINALIZE = 4
+	CN_ASK_CPG_ITER_FINALIZE = 4,
+	/**
+	 * Body struct cn_ipc_cpg_name. OK: the shared keys record a durable group of that name;
+	 * NOT_EXIST: they do not. Daemons up to release 0.9.0 answer INVALID_PARAM.
+	 */
+	CN_ASK_CPG_RECORD = 5
 };
 
 /** Events: types of records in the deliver ring. */

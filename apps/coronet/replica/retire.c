@@ -8,6 +8,7 @@
 #include "rings/base/clock.h"
 #include "rings/base/printable.h"
 
+#include <coronet/replica_status.h>
 #include <corosync/cmap.h>
 #include <unistd.h>
 
@@ -32,12 +33,17 @@ static bool read_status(void)
 	return rc == 0;
 }
 
-/** @return a replica of the group; NULL: none runs */
+/** @return a replica of the group, other than an empty one that waits for it to begin; or NULL */
 static const struct cn_status_replica *find_replica(const char *name)
 {
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(&status, &g);) {
-		if (strcmp(g.name, name) == 0) {
-			return g.begin;
+		if (strcmp(g.name, name) != 0) {
+			continue;
+		}
+		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
+			if (r->durable == 0 || r->reason != CORONET_REASON_NEW_GROUP) {
+				return r;
+			}
 		}
 	}
 	return NULL;

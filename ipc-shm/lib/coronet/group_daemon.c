@@ -32,6 +32,7 @@ struct link {
 	struct cn_conn *conn;
 	const struct coronet_node *node; /**< NULL: the daemon */
 	uint32_t n_calls;                /**< requests that have an answer */
+	uint32_t n_asks;                 /**< of the control thread */
 	uint64_t published;              /**< of the delivery queue, at the last idle() */
 	cn_ns alive_at;                  /**< when the daemon was last known to live */
 	bool prefaulted;
@@ -68,6 +69,25 @@ static cs_error_t call(
 	(void)cn_wake_ring(&c->doorbell);  /* whether the daemon slept */
 	rc = cn_reply_wait(&c->shared->reply[CN_SHARED_DATA],
 		&c->shared->sleeping[CN_SHARED_DATA].word, ++l->n_calls, c->fd, ret, &idle);
+	return rc < 0 ? CS_ERR_LIBRARY : (cs_error_t)rc;
+}
+
+static cs_error_t find_record(void *env, const struct cn_ipc_cpg_name *group)
+{
+	struct link *l = env;
+	struct cn_conn *c = l->conn;
+	const struct cn_reply_idle idle = {.fn = while_waiting, .env = l};
+	const struct cn_ask_hdr hdr = {.len = sizeof *group, .type = CN_ASK_CPG_RECORD};
+	uint8_t ask[sizeof hdr + sizeof *group];
+	int rc;
+
+	memcpy(ask, &hdr, sizeof hdr);
+	memcpy(ask + sizeof hdr, group, sizeof *group);
+	if (send(c->fd, ask, sizeof ask, MSG_NOSIGNAL | MSG_DONTWAIT) != (ssize_t)sizeof ask) {
+		return CS_ERR_LIBRARY;
+	}
+	rc = cn_reply_wait(&c->shared->reply[CN_SHARED_CONTROL],
+		&c->shared->sleeping[CN_SHARED_CONTROL].word, ++l->n_asks, c->fd, NULL, &idle);
 	return rc < 0 ? CS_ERR_LIBRARY : (cs_error_t)rc;
 }
 
@@ -231,8 +251,12 @@ static void close_link(void *env, bool forked)
 cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn_req_cpg_join *join,
 	struct cn_group_link *ret)
 {
-	static const struct cn_group_link_ops ops = {
-		.notify = notify, .idle = idle, .arm = arm, .fd = fd_of, .close = close_link};
+	static const struct cn_group_link_ops ops = {.notify = notify,
+		.idle = idle,
+		.arm = arm,
+		.fd = fd_of,
+		.find_record = find_record,
+		.close = close_link};
 	struct cn_rep_native_join joined = {0};
 	struct cn_reply_buf answer = {.data = &joined, .cap = sizeof joined};
 	struct link *l = calloc(1, sizeof *l);

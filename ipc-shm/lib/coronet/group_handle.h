@@ -47,6 +47,8 @@ struct cn_group_link_ops {
 	 */
 	cs_error_t (*arm)(void *env, uint64_t cursor);
 	int (*fd)(void *env);
+	/** Waits for the answer to CN_ASK_CPG_RECORD, and returns it. NULL: there is no node. */
+	cs_error_t (*find_record)(void *env, const struct cn_ipc_cpg_name *group);
 	/**
 	 * Ends the client and frees env.
 	 *

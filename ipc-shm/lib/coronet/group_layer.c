@@ -241,6 +241,18 @@ cs_error_t cn_group_rejoin(struct cn_group *g)
 	return err;
 }
 
+/* The daemons' record. */
+
+cs_error_t cn_group_find_record(struct cn_group *g)
+{
+	const struct cn_group_link *l = &g->link;
+	const cs_error_t err = l->ops->find_record != NULL
+				       ? l->ops->find_record(l->env, &l->origin.request.group)
+				       : CS_ERR_LIBRARY;
+
+	return err == CS_ERR_INVALID_PARAM ? CS_ERR_NOT_EXIST : err;
+}
+
 /* A replica's report. */
 
 bool cn_group_report_due(struct cn_group *g, uint64_t summary, cn_ns now)

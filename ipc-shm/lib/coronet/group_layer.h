@@ -150,6 +150,16 @@ CN_MUST_CHECK cs_error_t cn_group_rejoin(struct cn_group *g);
 CN_MUST_CHECK cs_error_t cn_group_watch(struct cn_group *g, int fd);
 
 /**
+ * Asks the node whether the shared keys record a durable group of this name, and waits for its
+ * control thread. The answer is by keys that are no older than the last regular configuration.
+ *
+ * @return CS_OK: they do; CS_ERR_NOT_EXIST: they do not, or the daemon is too old to tell;
+ *   CS_ERR_LIBRARY: there is no answer
+ * @role owner of g
+ */
+CN_MUST_CHECK cs_error_t cn_group_find_record(struct cn_group *g);
+
+/**
  * Tells whether a replica is to call cn_group_report(): after each view, when `summary` changes,
  * and every CN_REPLICA_REPORT_INTERVAL. Cheap enough for every poll. A replica must not sleep for
  * longer than that interval, or it is shown as not responding.

@@ -76,6 +76,13 @@ static int fd_of(void *env)
 	return l->epfd;
 }
 
+static cs_error_t find_record(void *env, const struct cn_ipc_cpg_name *group)
+{
+	const struct link *l = env;
+
+	return l->client->find_record(l->client_env, group);
+}
+
 static void close_link(void *env, bool forked)
 {
 	struct link *l = env;
@@ -101,6 +108,7 @@ static cs_error_t wrap(const struct coronet_node *node, struct cn_group_link *li
 		.idle = idle,
 		.arm = arm,
 		.fd = fd_of,
+		.find_record = find_record,
 		.close = close_link};
 	struct link *l = malloc(sizeof *l);
 	int node_fd;

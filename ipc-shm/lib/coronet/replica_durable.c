@@ -108,6 +108,11 @@ static bool host_is_member(void *env, struct coronet_member member)
 	return false;
 }
 
+static bool host_is_recorded(void *env)
+{
+	return cn_group_find_record(((const struct replica *)env)->base.group) != CS_ERR_NOT_EXIST;
+}
+
 static void host_publish(void *env, const void *record, size_t len)
 {
 	const struct replica *r = env;
@@ -434,6 +439,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.stalled = host_stalled,
 		.flush = host_flush,
 		.is_member = host_is_member,
+		.is_recorded = host_is_recorded,
 		.publish = host_publish,
 		.submit = host_submit,
 		.format_ahead = host_format_ahead,

@@ -128,6 +128,14 @@ static void new_group(
 		add(t, " Start them, or run `coronet replica remove`.");
 		return;
 	}
+	/* A group of one begins only by `create`, which the record does not hold up. */
+	if (s->is_recorded && r->config.replicas != 1) {
+		add(t, "The directory is empty, but this node knows the group.");
+		add_ids(t, "Missing", &s->remembered, &s->present);
+		add(t, " Mount the disk and restart, or start the voters. To begin an empty group, "
+		       "run `coronet replica retire`.");
+		return;
+	}
 	if (s->remembered.n != 0) {
 		add(t, "The directory is empty, but this node knows the group.");
 		add_ids(t, "Missing", &s->remembered, &s->present);

@@ -80,8 +80,9 @@ struct cn_durable_status {
 	struct cn_durable_counters counters;
 	/** The voters of a group that the node remembers, if the directory is empty. */
 	struct cn_durable_ids remembered;
-	bool outdated;               /**< no log that is here reaches `commit` */
-	const char *service_fault;   /**< the subject of a warning about `listen`, keys or TLS */
+	bool is_recorded;          /**< the directory is empty, but the daemons record the group */
+	bool outdated;             /**< no log that is here reaches `commit` */
+	const char *service_fault; /**< the subject of a warning about `listen`, keys or TLS */
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
 	bool awaits_twin; /**< it is not ready before another process with its id has gone */

@@ -176,7 +176,8 @@ static bool lacks_remembered_voter(const struct cn_durable *d)
 	return here.n != n_here;
 }
 
-static bool may_found(const struct cn_durable *d)
+/** @return whether no replica here shows that the group has begun */
+static bool sees_no_history(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		if (d->group.peers[i].has_history) {
@@ -184,8 +185,25 @@ static bool may_found(const struct cn_durable *d)
 		}
 	}
 	/* A state that holds writes comes from some group, whose directories may be unmounted. */
-	return !cn_durable_has_history(d) && d->apply.skip_to == 0 &&
-	       d->group.n_peers < d->config.replicas && !lacks_remembered_voter(d);
+	return !cn_durable_has_history(d) && d->apply.skip_to == 0;
+}
+
+/**
+ * The daemons record a group once it has worked, and keep that through reboots. If all directories
+ * are empty then, their storage is missing, and a new group would serve a blank state in its place.
+ * The node is asked for each answer, so the next election after `coronet replica retire` founds the
+ * group. A directory with a group's id is on its storage, and may finish its founding.
+ */
+static bool is_empty_but_recorded(const struct cn_durable *d)
+{
+	return sees_no_history(d) && !cn_durable_is_group(d->log.state.group) &&
+	       d->host.is_recorded != NULL && d->host.is_recorded(d->host.env);
+}
+
+static bool may_found(const struct cn_durable *d)
+{
+	return sees_no_history(d) && d->group.n_peers < d->config.replicas &&
+	       !lacks_remembered_voter(d) && !d->election.is_recorded;
 }
 
 /** If the node remembers another group, silent members may be its replicas on stalled hosts. */
@@ -364,6 +382,7 @@ void cn_durable_election_tick(struct cn_durable *d)
 	if (can_date_epoch(d)) {
 		cn_durable_call_election(d, CN_ELECT_JOIN);
 	} else if (d->election.vote == CN_VOTE_STORED && may_answer(d)) {
+		d->election.is_recorded = is_empty_but_recorded(d);
 		answer(d);
 	}
 	if (d->election.due) {

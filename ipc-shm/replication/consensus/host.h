@@ -75,6 +75,8 @@ struct cn_durable_host {
 	void (*flush)(void *env);
 	/** Whether the last view has this member. NULL: nothing comes from one that has left. */
 	bool (*is_member)(void *env, struct coronet_member member);
+	/** Optional. Whether the daemons' record of the group exists now, or may exist. */
+	bool (*is_recorded)(void *env);
 	/** Replaces this member's progress record. */
 	void (*publish)(void *env, const void *record, size_t len);
 	/** Queues a request for the store; cn_durable_complete() gives it back. */

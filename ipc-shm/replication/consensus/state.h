@@ -80,6 +80,7 @@ struct cn_durable_election {
 	bool moved;                        /**< there was progress since the last tick */
 	bool overslept; /**< the deadline was put off, because no tick came near it */
 	bool ever_served;
+	bool is_recorded; /**< at the last answer, the daemons' record forbade a founding */
 	cn_ns timeout, deadline;
 	cn_ns served_at;                      /**< the last tick in a working epoch */
 	enum coronet_replica_reason obstacle; /**< why the answers so far decide nothing */

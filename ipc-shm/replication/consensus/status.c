@@ -139,6 +139,7 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 	if (!cn_durable_in_epoch(d)) {
 		ret->outdated = cn_durable_is_outdated(d);
 		ret->remembered = d->reports.remembered_voters;
+		ret->is_recorded = d->election.is_recorded;
 		return;
 	}
 	ret->mode = d->election.mode;

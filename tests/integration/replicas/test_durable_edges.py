@@ -89,7 +89,7 @@ def creator_reboots(args):
 
 
 def growing_beside_a_cut(args):
-    """Three empty directories found no second group; the three voters, emptied together, do."""
+    """Three empty directories found no second group; the three voters, emptied and retired, do."""
     with Group(args, nodes=5, replicas=3, totem=QUICK) as g:
         g.begin(1, 2, 3)
         g.wipe(3)
@@ -103,6 +103,7 @@ def growing_beside_a_cut(args):
         g.kill(4, 5)
         verdict = g.verdict()
         g.wipe(1, 2, 3)
+        g.admin(1, "retire", "--timeout=60", "ledger")
         g.rate = 0
         g.start(1, 2, 3)
         expect_equal("the new group's index", g.running[1].wait_ready(3)["index"], "0")

@@ -360,5 +360,8 @@ void ending_run(void)
 		if (!has_service && run.sim->opt.seed % 4 == 2 && run.sim->check.n == 0) {
 			shortages_try();
 		}
+		if (!has_service && run.sim->check.n == 0) {
+			record_try();
+		}
 	}
 }

@@ -33,6 +33,7 @@
 	X(REMOVED, "offers of a smaller set") \
 	X(CREATED, "groups begun from a brought state") \
 	X(GROWN, "starts of an empty spare that only its node's memory keeps from founding") \
+	X(UNMOUNTED, "runs that ended with a recorded group's storage missing") \
 	X(CALLBACK, "callbacks that failed") \
 	X(WRONG_CLOCK, "writes applied beside a wrong clock") \
 	X(REVIVED, "runs that needed their hung and retired replicas back") \

@@ -151,6 +151,15 @@ void faulty_watch(const struct slot *s);
 /** Tries the guards once all replicas work, and leaves them so. @return false after a violation */
 bool faulty_end(void);
 
+/* record.c */
+
+/** A node has this report. */
+void record_note(const struct cn_replica_report *r);
+/** The host's is_recorded(). */
+bool record_exists(void *env);
+/** Starts all founders without their storage, if the group is recorded. Nothing may follow. */
+void record_try(void);
+
 /* shortages.c */
 /** Plays shortages that pass, if the run allows it. Nothing may follow. */
 void shortages_try(void);

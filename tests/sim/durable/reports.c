@@ -50,6 +50,7 @@ void reports_deliver(struct slot *s, struct coronet_member sender, const uint8_t
 	struct cn_replica_report r;
 
 	cn_assert(cn_replica_report_decode(data + sizeof tag, len - sizeof tag, &r));
+	record_note(&r);
 	if (sender.node == s->node->id) {
 		s->report = r;
 		s->reported_at = run.sim->now;

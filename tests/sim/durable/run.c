@@ -77,6 +77,7 @@ static void process_start(struct slot *s)
 		.is_hot = datagrams_are_hot,
 		.send_datagram = datagrams_send,
 		.flush = datagrams_flush,
+		.is_recorded = record_exists,
 		.publish = link_publish,
 		.submit = disk_submit,
 		.format_ahead = disk_format_ahead,

@@ -16,6 +16,7 @@
  *   faulty.c   programs with faulty replies, and the predicate on the guards
  *   small_disks.c the same predicate with too little room for a snapshot
  *   shortages.c shortages of disk space that pass, and the predicates on them
+ *   record.c   the daemons' record of the group, and the predicate on it
  *   strikes.c  faults of processes, power and disks
  *
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
@@ -33,6 +34,7 @@
  * majority that has every write serves. D19: a shortage of disk space that is over stops no log.
  * D20: in a shortage, a log stops only at the limits in the manual, with or without a restart.
  * D21: a snapshot that has filled a disk is not soon tried again with the same state and room.
+ * D22: empty replicas begin no group while the daemons' record of it exists.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -206,6 +208,7 @@ struct run {
 
 	uint64_t group[2]; /**< the id of the history; zero before its first write */
 	bool recovered;
+	bool is_recorded;       /**< the daemons' shared keys have the group */
 	bool has_ballast;       /**< new snapshots are large */
 	bool had_other_replies; /**< some program has made a reply that another did not */
 	uint64_t n_restarts;    /**< of `history`, after reported losses */

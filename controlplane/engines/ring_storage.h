@@ -10,9 +10,12 @@
 #define CN_KEY_STORED_RING_SEQ "runtime.coronet.stored_ring_seq"
 /** u32: this node's votes. Absent without a quorum provider. */
 #define CN_KEY_OWN_VOTES "runtime.coronet.votes.own"
+/** u32: the votes of all members, without a quorum device. Absent without a quorum provider. */
+#define CN_KEY_MEMBER_VOTES "runtime.coronet.votes.members"
 /** u32: the result of cn_vote_spare(). Absent without a quorum provider. */
 #define CN_KEY_SPARE_VOTES "runtime.coronet.votes.spare"
-/** u32: the result of cn_vote_is_contested(), for libcoronet's `confirmed`. Absent likewise. */
+/** u32: the result of cn_vote_is_contested(), also for libcoronet's `confirmed`. Absent likewise.
+ */
 #define CN_KEY_CONTESTED "runtime.coronet.votes.contested"
 
 #endif

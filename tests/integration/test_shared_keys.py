@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Replicated keys on three nodes: writers everywhere leave equal keys and have caused equal
 notifications in the same order; nodes that are killed, that join with nothing, or whose file was
-torn come back to them; who has no quorum, or a Corosync node beside it, reads and does not write.
+torn come back to them; a ring that does not confirm, or has a Corosync node, reads and does not
+write.
 """
 
 import json
@@ -16,6 +17,7 @@ from checks import expect_equal as expect, expect_kept
 from keys_ring import ACCESS, EXIST, INVALID, NOT_EXIST, OK, Ring
 
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
+RECORD = "shared.coronet.groups.0123456789abcdef"
 
 
 def writers(args):
@@ -137,11 +139,41 @@ def quorum(args):
     return text.strip()
 
 
+def lock_in_halves(r, cause):
+    """Neither half of a pair takes a lock, and the whole pair gives it once."""
+    r.start()
+    r.wait_ring([1, 2])
+    expect("set", r.must(1, "set", "shared.a", "both"), OK)
+    r.partition([1], [2])
+    for i in (1, 2):
+        r.wait_ring([i])
+        expect_kept(f"the lock of node {i} alone", r.must(i, "swap", "shared.leader", "-", i),
+                    ACCESS)
+        r.wait_log(i, f"A change of a shared key was refused: {cause}")
+        expect("a record of the daemons", r.must(i, "set", RECORD, "1,2 orders"), OK)
+    r.merge()
+    r.wait_ring([1, 2])
+    expect("the locks", [r.must(i, "swap", "shared.leader", "-", i) for i in (1, 2)], [OK, EXIST])
+    return "one winner"
+
+
+def pair(args):
+    """With two_node both halves have quorum."""
+    with Ring(args, 2, extra=QUORUM.replace("}", "\ttwo_node: 1\n}")) as r:
+        return lock_in_halves(r, "the missing nodes could have quorum")
+
+
+def no_provider(args):
+    """Without a provider every ring has quorum."""
+    with Ring(args, 2) as r:
+        return lock_in_halves(r, "without a quorum provider")
+
+
 def mixed(args):
     """Beside a Corosync node the keys are read-only, and writable again without it."""
     kind = netns.Coronet.of_build(args.build)
     kinds = {1: kind, 2: kind, 3: netns.Corosync()}
-    with Ring(args, kinds=kinds) as r:
+    with Ring(args, kinds=kinds, extra=QUORUM) as r:
         r.start(1, 2)
         r.wait_ring([1, 2])
         expect("set", r.must(1, "set", "shared.a", "x"), OK)
@@ -159,7 +191,8 @@ def mixed(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("writers", writers), ("errors", errors), ("comes back", comes_back),
-                       ("quorum", quorum), ("mixed ring", mixed)])
+                       ("quorum", quorum), ("pair", pair), ("no provider", no_provider),
+                       ("mixed ring", mixed)])
 
 
 if __name__ == "__main__":

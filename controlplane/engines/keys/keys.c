@@ -8,8 +8,8 @@
  * A message counts in the ring that its sender saw with quorum; delivered in another it is refused
  * by all, and sent again. One that is delivered behind a transitional configuration is carried out,
  * but its client waits until a ring with quorum has agreed that it stands: the first message of
- * this engine in that ring, which every member with quorum sends as a mark. Without quorum nobody
- * knows whether the others had it too, and the client is told so.
+ * this engine in that ring, which every member sends as a mark if the ring confirms. Otherwise
+ * nobody knows whether the others had it too, and the client is told so.
  */
 #include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
@@ -35,6 +35,7 @@ struct pending {
 	struct cn_list of;
 	uint32_t id;
 	enum stage stage;
+	enum cn_keys_access needed;
 	uint64_t ticket;   /**< STAGE_DISK, STAGE_UNSTABLE: of its record */
 	cn_map_done_fn fn; /**< NULL: nobody waits any more */
 	void *fn_arg;
@@ -77,12 +78,16 @@ static int check_ring(const struct cn_keys *k)
 	return q->quorate ? 0 : -EACCES;
 }
 
-/** May a client write now? @return as check_ring(); -EACCES also if the ring is not durable */
-static int may_write(const struct cn_keys *k)
+/** May a client write now? @return as check_ring(); -EACCES also if the ring is not durable, or
+ * lacks this access */
+static int may_write(const struct cn_keys *k, enum cn_keys_access needed)
 {
 	int rc = check_ring(k);
 
-	return rc == 0 && !cn_keys_ring_durable(k) ? -EACCES : rc;
+	if (rc == 0 && (!cn_keys_ring_durable(k) || cn_keys_votes(k).access < needed)) {
+		return -EACCES;
+	}
+	return rc;
 }
 
 /* Clients' wishes. */
@@ -116,9 +121,13 @@ static int owner_write(void *arg, const struct cn_map_write *w, cn_map_done_fn f
 	struct cn_keys_wire m = {.kind = CN_KEYS_WIRE_WRITE, .write = *w};
 	size_t cap = CN_KEYS_WIRE_HEAD + strlen(w->key) + w->value.len + w->expected.len;
 	struct pending *p;
-	int rc = may_write(k);
+	const enum cn_keys_access needed = cn_keys_access_needed(w->key);
+	int rc = may_write(k, needed);
 
 	if (rc != 0) {
+		if (check_ring(k) == 0 && cn_keys_votes(k).access < needed) {
+			cn_keys_log_refusal(k);
+		}
 		return rc;
 	}
 	if (strlen(w->key) > CN_MAP_KEY_MAX || !may_be_sent(&w->value) ||
@@ -130,8 +139,12 @@ static int owner_write(void *arg, const struct cn_map_write *w, cn_map_done_fn f
 		return -ENOMEM;
 	}
 	m.id = ++k->next_id;
-	*p = (struct pending){
-		.id = m.id, .stage = STAGE_SENT, .fn = fn, .fn_arg = fn_arg, .len = (uint32_t)cap};
+	*p = (struct pending){.id = m.id,
+		.stage = STAGE_SENT,
+		.needed = needed,
+		.fn = fn,
+		.fn_arg = fn_arg,
+		.len = (uint32_t)cap};
 	(void)cn_keys_wire_encode(&m, p->body, cap);
 	if (!send_pending(k, p)) {
 		free(p);
@@ -203,7 +216,7 @@ static void look_at_disk(struct cn_keys *k)
 /** The wish of an own client cannot count in this ring. */
 static void send_again(struct cn_keys *k, struct pending *p)
 {
-	int rc = may_write(k);
+	int rc = may_write(k, p->needed);
 
 	if (rc == 0 && !send_pending(k, p)) {
 		rc = -EAGAIN;
@@ -340,13 +353,14 @@ static void send_mark(struct cn_keys *k)
 	}
 }
 
-/** Once a ring, when it has quorum; not before anybody has ever used these keys. */
+/** Once a ring, if it confirms; not before anybody has ever used these keys. A mark in a ring whose
+ * quorum was forced by hand would let stale keys overwrite acknowledged ones. */
 static void mark(struct cn_keys *k)
 {
 	bool used = k->table.n != 0 || k->table.version.ring_seq != 0;
 
 	if (!k->mark_sent && used && k->table.version.ring_seq != k->ring_seq &&
-		may_write(k) == 0) {
+		may_write(k, CN_KEYS_ALL) == 0) {
 		send_mark(k);
 	}
 }
@@ -357,7 +371,7 @@ static void update_access(struct cn_keys *k)
 	if (check_ring(k) == 0) {
 		cn_keys_log_durability(k);
 	}
-	if (may_write(k) == -EACCES) {
+	if (may_write(k, CN_KEYS_ALL) == -EACCES) {
 		cn_keys_fail_unstable(k);
 	}
 	mark(k);
@@ -413,7 +427,7 @@ static void on_time(void *env, cn_ns now)
 static size_t status(void *env, char *buf, size_t cap)
 {
 	const struct cn_keys *k = env;
-	int rc = may_write(k);
+	int rc = may_write(k, CN_KEYS_ALL);
 	int n = snprintf(buf, cap, "%u keys, %llu bytes, version %llu.%llu, digest %016llx, %s",
 		k->table.n, (unsigned long long)k->table.bytes,
 		(unsigned long long)k->table.version.ring_seq,

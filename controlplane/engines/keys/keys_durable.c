@@ -22,7 +22,7 @@ uint32_t cn_keys_unstored_votes(const struct cn_keys *k)
 	if (cn_map_u64(map, CN_KEY_STORED_RING_SEQ, 0) >= k->ring_seq) {
 		return 0;
 	}
-	return CN_MAX(cn_map_u32(map, CN_KEY_OWN_VOTES, 1), 1U);
+	return CN_MAX(cn_keys_votes(k).own, 1U);
 }
 
 bool cn_keys_ring_durable(const struct cn_keys *k)
@@ -32,9 +32,7 @@ bool cn_keys_ring_durable(const struct cn_keys *k)
 	for (uint32_t i = 0; i < k->n_members; i++) {
 		unstored += k->peers[i].unstored_votes;
 	}
-	/* Without a provider every partition writes, so refusing would protect nothing. */
-	return unstored == 0 ||
-	       unstored <= cn_map_u32(k->host->keys, CN_KEY_SPARE_VOTES, UINT32_MAX);
+	return unstored == 0 || unstored <= cn_keys_votes(k).spare;
 }
 
 void cn_keys_log_durability(struct cn_keys *k)
@@ -100,8 +98,7 @@ static void on_stored_ring_seq(void *arg, const struct cn_map_change *change)
 
 int cn_keys_track_stored(struct cn_keys *k)
 {
-	static const char *const inputs[] = {
-		CN_KEY_STORED_RING_SEQ, CN_KEY_OWN_VOTES, CN_KEY_SPARE_VOTES};
+	static const char *const inputs[] = {CN_KEY_STORED_RING_SEQ, CN_KEY_CONTESTED};
 	struct cn_map *map = k->host->keys;
 	struct cn_map_track track = {.key = CN_KEY_STORED_RING_SEQ,
 		.mask = CN_MAP_ADD | CN_MAP_MODIFY,

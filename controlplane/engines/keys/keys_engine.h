@@ -2,7 +2,7 @@
 /*
  * What the files of the keys engine share: keys.c (the module, clients' changes, the ordered
  * stream), keys_sync.c (synchronisation), keys_log.c (the disk), keys_durable.c (who has stored the
- * ring's number). Nobody else includes this. Role control.
+ * ring's number), keys_votes.c (what a ring may change). Nobody else includes this. Role control.
  */
 #ifndef CN_KEYS_ENGINE_H
 #define CN_KEYS_ENGINE_H
@@ -21,6 +21,21 @@ struct cn_keys_peer {
 	struct cn_keys_version version;
 	uint64_t digest;
 	uint32_t unstored_votes; /**< as in struct cn_keys_wire */
+};
+
+/** Which keys a ring with quorum may change. Each value includes those before it. */
+enum cn_keys_access {
+	CN_KEYS_NONE,
+	CN_KEYS_RECORDS, /**< the daemons' records of durable groups */
+	CN_KEYS_ALL      /**< programs' keys too: the ring confirms */
+};
+
+/** The votes of the present ring. */
+struct cn_keys_votes {
+	enum cn_keys_access access;
+	uint32_t own;
+	uint32_t members; /**< of all members, without a quorum device */
+	uint32_t spare;   /**< every later quorum contains one of the other members */
 };
 
 /** A part of a snapshot, kept until it is whole. */
@@ -47,6 +62,7 @@ struct cn_keys {
 	bool alike;   /**< every member has these keys, and they are equal */
 	bool logged_unlike;
 	bool mark_sent;
+	uint64_t logged_refusal_in; /**< the ring of the last cn_keys_log_refusal() */
 
 	/* Synchronisation; see keys_sync.c. */
 	struct cn_keys_peer peers[CN_NODES_MAX];
@@ -118,6 +134,13 @@ uint64_t cn_keys_log_all(struct cn_keys *k);
  * @role control
  */
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc);
+
+/** @return the votes, once the provider has counted this ring. @role control */
+struct cn_keys_votes cn_keys_votes(const struct cn_keys *k);
+/** @return what a ring needs to change this key. @role control */
+enum cn_keys_access cn_keys_access_needed(const char *key);
+/** Logs, once in a ring, that a change needs more access. @return nothing. @role control */
+void cn_keys_log_refusal(struct cn_keys *k);
 
 /** Tracks the stored ring number, as k->stored_tracker. @return 0; -errno. @role control */
 CN_MUST_CHECK int cn_keys_track_stored(struct cn_keys *k);

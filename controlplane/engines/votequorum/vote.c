@@ -611,6 +611,11 @@ bool cn_vote_may_split(const struct cn_vote *v)
 	return c->two_node || c->last_man || c->downscale || c->tie != CN_VOTE_TIE_NONE;
 }
 
+uint32_t cn_vote_members(const struct cn_vote *v)
+{
+	return sum_members(v).total;
+}
+
 uint32_t cn_vote_spare(const struct cn_vote *v)
 {
 	const struct cn_vote_conf *c = &v->conf;

@@ -221,6 +221,9 @@ const struct cn_vote_node *cn_vote_self(const struct cn_vote *v);
  */
 struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_node *node);
 
+/** @param v state @return the votes of the members, without the device @role any */
+uint32_t cn_vote_members(const struct cn_vote *v);
+
 /** How many of the members' votes may be left out so that every quorum still contains one of the
  * other members. 0 with a quorum device, or an option that lets less than a majority be quorate.
  * @param v state @return votes @role any */

@@ -161,6 +161,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, VOTES "quorum", v->quorum);
 	cn_vq_publish_device(e);
 	put_u32(e, CN_KEY_OWN_VOTES, cn_vote_self(v)->votes);
+	put_u32(e, CN_KEY_MEMBER_VOTES, cn_vote_members(v));
 	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
 	put_u32(e, CN_KEY_CONTESTED, cn_vote_is_contested(v));
 	put_u32(e, CN_KEY_NEEDED_VOTES, outlook.needed);

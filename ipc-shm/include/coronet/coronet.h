@@ -64,8 +64,8 @@ cs_error_t coronet_finalize(coronet_handle_t handle);
  * @return CS_OK: done; CS_ERR_EXIST: it has another value; CS_ERR_NOT_EXIST: it is not there;
  *   CS_ERR_INVALID_PARAM: no such type, or a wrong length for it (at most 16,384 bytes);
  *   CS_ERR_NAME_TOO_LONG: not a valid name; CS_ERR_NO_SPACE: keys below `shared.` may hold 64 MiB,
- *   each of them 72 bytes besides its name and value; CS_ERR_ACCESS: a read-only key, or no quorum,
- *   or a member of the ring is not a Coronet node; CS_ERR_TRY_AGAIN: no ring now;
+ *   each of them 72 bytes besides its name and value; CS_ERR_ACCESS: a read-only key, a ring that
+ *   does not confirm, or a member of the ring is not a Coronet node; CS_ERR_TRY_AGAIN: no ring now;
  *   CS_ERR_FAILED_OPERATION: it may be done or not (the ring broke meanwhile, or the disk failed);
  *   CS_ERR_BAD_HANDLE; CS_ERR_LIBRARY: the daemon is gone
  */

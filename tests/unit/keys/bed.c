@@ -6,6 +6,7 @@
 
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/engines/ring_storage.h"
+#include "controlplane/engines/votequorum/vote.h"
 #include "rings/base/bits.h"
 
 #include <sched.h>
@@ -43,6 +44,7 @@ struct node {
 	bool may_leave; /**< it is asked for no reason why */
 	bool full;
 	bool ring_disk_failed;
+	uint32_t votes;
 	bool done;     /**< with its part of the synchronisation */
 	uint32_t ring; /**< place in rings; UINT32_MAX: none yet */
 	char file[128];
@@ -58,6 +60,8 @@ struct ring {
 	bool stranger;
 	bool running; /**< its synchronisation */
 	bool quorate;
+	bool contested;
+	uint32_t votes, spare;
 };
 
 static struct node nodes[BED_NODES];
@@ -65,6 +69,9 @@ static struct ring rings[BED_NODES];
 static uint32_t n_nodes;
 static uint64_t next_seq;
 static bool stranger;
+static bool has_provider;
+static struct cn_vote_conf options;
+static cn_ns (*clock_now)(void);
 static char dir[64];
 static const struct cn_engine *const engine = &cn_engine_v1;
 
@@ -126,6 +133,9 @@ static cn_ns host_now(void *env)
 	struct timespec t;
 
 	(void)env;
+	if (clock_now != NULL) {
+		return clock_now();
+	}
 	(void)clock_gettime(CLOCK_MONOTONIC, &t);
 	return (cn_ns)t.tv_sec * CN_MS(1000) + (cn_ns)t.tv_nsec;
 }
@@ -166,7 +176,8 @@ static const struct cn_quorum *host_quorum(void *env)
 	const struct ring *r = n->ring == UINT32_MAX ? NULL : &rings[n->ring];
 
 	memset(&q, 0, sizeof q);
-	if (r != NULL) {
+	q.quorate = !has_provider;
+	if (r != NULL && has_provider) {
 		q.quorate = r->quorate;
 		q.view = (struct cn_view){.rep = r->members[0],
 			.ring_seq = r->seq,
@@ -185,13 +196,56 @@ void bed_open(uint32_t n)
 	n_nodes = n;
 	next_seq = 4;
 	stranger = false;
+	has_provider = true;
+	options = (struct cn_vote_conf){0};
 	(void)snprintf(dir, sizeof dir, "/tmp/cn_keys_XXXXXX");
 	assert_non_null(mkdtemp(dir));
 	for (uint32_t i = 0; i < n; i++) {
 		nodes[i].id = i + 1;
+		nodes[i].votes = 1;
 		nodes[i].ring = UINT32_MAX;
 		(void)snprintf(
 			nodes[i].file, sizeof nodes[i].file, "%s/shared_keys_%u", dir, i + 1);
+	}
+}
+
+void bed_quorum(const struct cn_vote_conf *conf)
+{
+	has_provider = conf != NULL;
+	options = has_provider ? *conf : options;
+}
+
+void bed_votes(uint32_t node, uint32_t votes)
+{
+	node_of(node)->votes = votes;
+	if (bed_runs(node) && has_provider) {
+		assert_int_equal(
+			cn_map_set_u32(node_of(node)->host.keys, CN_KEY_OWN_VOTES, votes), 0);
+	}
+}
+
+void bed_clock(cn_ns (*now)(void))
+{
+	clock_now = now;
+}
+
+static void put_u32(const struct node *n, const char *key, uint32_t value)
+{
+	assert_int_equal(cn_map_set_u32(n->host.keys, key, value), 0);
+}
+
+/** Writes the keys that a daemon has before its first ring. */
+static void configure(const struct node *n)
+{
+	char key[64];
+
+	for (uint32_t i = 0; i < n_nodes; i++) {
+		(void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", i);
+		put_u32(n, key, i + 1);
+	}
+	if (has_provider) {
+		put_u32(n, CN_KEY_OWN_VOTES, n->votes);
+		put_u32(n, CN_KEY_CONTESTED, 1);
 	}
 }
 
@@ -216,6 +270,7 @@ void bed_start(uint32_t id)
 		.sync_send = host_sync_send,
 		.sync_done = host_sync_done,
 		.state_dir = dir};
+	configure(n);
 	assert_int_equal(engine->init(&n->host, &n->e), 0);
 	engine->ordered->sync_running(n->e, true);
 }
@@ -536,6 +591,34 @@ static void break_rings(const uint32_t *group, uint32_t (*pick)(uint32_t below))
 	}
 }
 
+/** Counts as votequorum does after a ring of all nodes. A quorum device votes for every ring. */
+static void count_votes(struct ring *r)
+{
+	static struct cn_vote v;
+	struct cn_vote_conf conf = options;
+
+	for (uint32_t i = 0; i < n_nodes; i++) {
+		conf.listed_votes += nodes[i].votes;
+		conf.listed_voters += nodes[i].votes != 0;
+	}
+	conf.expected = conf.listed_votes + conf.device_votes;
+	conf.votes = node_of(r->members[0])->votes;
+	cn_vote_init(&v, r->members[0], &conf, 0);
+	v.lowest = 1;
+	(void)cn_vote_flags(&v, conf.device_votes != 0 ? CN_VOTE_CAST : 0, 0);
+	(void)!cn_vote_view(&v, r->members, r->n);
+	for (uint32_t i = 0; i < r->n; i++) {
+		cn_vote_hear(&v, &(struct cn_vote_info){.node = r->members[i],
+					 .votes = node_of(r->members[i])->votes,
+					 .expected = conf.expected});
+	}
+	cn_vote_activate(&v);
+	r->quorate = has_provider ? v.quorate : r->n == n_nodes;
+	r->contested = cn_vote_is_contested(&v);
+	r->votes = cn_vote_members(&v);
+	r->spare = cn_vote_spare(&v);
+}
+
 static void form_rings(const uint32_t *group)
 {
 	memset(rings, 0, sizeof rings);
@@ -556,7 +639,9 @@ static void form_rings(const uint32_t *group)
 	}
 	for (uint32_t g = 0; g < BED_NODES; g++) {
 		struct ring *r = &rings[g];
-		r->quorate = 2 * r->n > n_nodes;
+		if (r->n != 0) {
+			count_votes(r);
+		}
 		if (r->stranger) {
 			r->members[r->n++] = 99;
 		}
@@ -618,11 +703,15 @@ static void activate(struct node *n)
 
 static void end(struct node *n)
 {
-	uint32_t votes = rings[n->ring].n;
-	uint32_t spare = votes - CN_MIN(votes, (n_nodes + 1) / 2);
+	const struct ring *r = &rings[n->ring];
 
-	assert_int_equal(cn_map_set_u32(n->host.keys, CN_KEY_SPARE_VOTES, spare), 0);
-	engine->control->quorum(n->e, host_quorum(n));
+	if (has_provider) {
+		put_u32(n, CN_KEY_OWN_VOTES, n->votes);
+		put_u32(n, CN_KEY_MEMBER_VOTES, r->votes);
+		put_u32(n, CN_KEY_SPARE_VOTES, r->spare);
+		put_u32(n, CN_KEY_CONTESTED, r->contested);
+		engine->control->quorum(n->e, host_quorum(n));
+	}
 	engine->ordered->sync_running(n->e, false);
 }
 

@@ -9,6 +9,7 @@
 
 #include "controlplane/engines/engine.h"
 #include "controlplane/engines/keys/keys_engine.h"
+#include "controlplane/engines/votequorum/vote_conf.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,6 +21,12 @@
 
 /** Prepares nodes 1 to n, none of which runs. Every ring of more than half of them has quorum. */
 void bed_open(uint32_t n);
+/** Sets the options of votequorum, before any node starts. NULL: there is no provider. */
+void bed_quorum(const struct cn_vote_conf *conf);
+/** Sets a node's votes for the next rings. */
+void bed_votes(uint32_t node, uint32_t votes);
+/** Replaces the engines' clock. */
+void bed_clock(cn_ns (*now)(void));
 /** Stops everything and removes all files. @return 0 */
 int bed_close(void **state);
 
@@ -76,7 +83,7 @@ void bed_together(void);
 
 /** All members of each ring have the same keys, and equal digests mean that. */
 void bed_check_equal(void);
-/** Has the ring of the node quorum? */
+/** Has the ring of the node quorum, or without a provider, all nodes? */
 bool bed_quorate(uint32_t node);
 /** The text of a key at a node; NULL: it is not there. */
 const char *bed_get(uint32_t node, const char *key);

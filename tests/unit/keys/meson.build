@@ -1,8 +1,9 @@
 keys_bed_lib = static_library('keys_bed', 'bed.c', include_directories: root_inc,
-  dependencies: [dep_cases, dep_cmap, dep_keys_engine])
+  dependencies: [dep_cases, dep_cmap, dep_keys_engine, dep_vote])
 dep_keys_bed = declare_dependency(link_with: keys_bed_lib,
-  dependencies: [dep_cases, dep_cmap, dep_keys_engine])
-foreach name : ['keys_table', 'keys_wire', 'keys_disk', 'keys_log', 'keys_engine', 'keys_durable']
+  dependencies: [dep_cases, dep_cmap, dep_keys_engine, dep_vote])
+foreach name : ['keys_table', 'keys_wire', 'keys_disk', 'keys_log', 'keys_engine', 'keys_durable',
+    'keys_votes']
   test(name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_keys_bed]), suite: 'unit')
 endforeach

@@ -2,7 +2,6 @@
 /*
  * Shared keys in rings whose number some members cannot store.
  */
-#include "controlplane/engines/ring_storage.h"
 #include "tests/unit/keys/bed.h"
 
 #include <errno.h>
@@ -82,10 +81,10 @@ static void write__one_of_three_disks_failed__accepted(void **state)
 	assert_null(strstr(bed_log(2), "read-only"));
 }
 
-static void write__failed_member_has_two_votes__refused(void **state)
+static void write__failed_member_has_most_votes__refused(void **state)
 {
 	(void)state;
-	assert_int_equal(cn_map_set_u32(bed_engine(1)->host->keys, CN_KEY_OWN_VOTES, 2), 0);
+	bed_votes(1, 3);
 	form_ring();
 	assert_int_equal(set(2, "new"), -EACCES);
 }
@@ -145,7 +144,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(version__later_quorum_has_a_lower_number__its_change_stays),
 		CASE(write__one_of_three_disks_failed__accepted),
-		CASE(write__failed_member_has_two_votes__refused),
+		CASE(write__failed_member_has_most_votes__refused),
 		CASE(write__one_of_two_disks_failed__refused_until_it_recovers),
 		CASE(stored__of_another_ring__ignored),
 		CASE(write__delivered_although_read_only__applied),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The cmap keys by which the keys engine learns whether the ring's number will survive restarts
- * (controlplane/engines/keys/keys_durable.c). The host and votequorum write them.
+ * The cmap keys by which the keys engine learns whether the ring's number and its changes will
+ * survive restarts (controlplane/engines/keys/keys_votes.c). The host and votequorum write them.
  */
 #ifndef CN_RING_STORAGE_H
 #define CN_RING_STORAGE_H

@@ -8,7 +8,7 @@ import struct
 
 import vsrun
 from checks import expect_equal as expect
-from disks import FAILED_OPERATION, FULL, Disks
+from disks import FULL, Disks
 from keys_ring import OK
 
 
@@ -27,7 +27,7 @@ def full_disk(args):
         for i in (1, 2):
             c.reports(i, "", FULL)
         expect("set with quorum", c.must(3, "set", "shared.a", "after"), OK)
-        expect("set on the full disk", c.must(1, "size", "shared.big", 16384), FAILED_OPERATION)
+        expect("set on the full disk", c.must(1, "size", "shared.big", 16384), OK)
         c.reports(1, "shared_keys_1", FULL)
         c.restart(1)
         for i in (1, 2):

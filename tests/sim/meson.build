@@ -93,6 +93,10 @@ sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutan
   dependencies: [dep_knet, dep_sim_check])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
+test('sim_keys', executable('sim_keys', 'keys/keys_disks.c', 'keys/sim_keys.c', 'mutants.c',
+    'seeds.c', dependencies: [dep_keys_bed, dep_sim_check]),
+  suite: 'sim', timeout: 600)
+
 if dep_verbs.found()
   rdma_wrap = []
   foreach name : ['calloc', 'cn_rdma_note_put', 'cn_rdma_note_take', 'cn_rdma_states_manage',

@@ -2,14 +2,13 @@
 /*
  * The keys engine: keys below `shared.` are the same on every node. What a client wants of one goes
  * through the ring as a message that is delivered only when every member has it (SAFE), and is
- * carried out by every node at its place in the order. The client is answered when its own node has
- * done so and has it on disk.
+ * carried out by every node at its place in the order. The client is answered when enough members
+ * have it on disk (keys_commit.c).
  *
  * A message counts in the ring that its sender saw with quorum; delivered in another it is refused
- * by all, and sent again. One that is delivered behind a transitional configuration is carried out,
- * but its client waits until a ring with quorum has agreed that it stands: the first message of
- * this engine in that ring, which every member sends as a mark if the ring confirms. Otherwise
- * nobody knows whether the others had it too, and the client is told so.
+ * by all, and sent again. If the ring changes before a client is answered, it waits until the next
+ * ring's first change is on enough disks: the mark, which every member sends if that ring confirms.
+ * Otherwise nobody knows whether the change stands, and the client is told so.
  */
 #include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
@@ -28,7 +27,7 @@
 enum stage {
 	STAGE_SENT,     /**< on its way */
 	STAGE_UNSTABLE, /**< carried out, but only among those who came along */
-	STAGE_DISK      /**< carried out, not on disk yet */
+	STAGE_APPLIED   /**< carried out, not on enough disks yet */
 };
 
 struct pending {
@@ -36,7 +35,7 @@ struct pending {
 	uint32_t id;
 	enum stage stage;
 	enum cn_keys_access needed;
-	uint64_t ticket;   /**< STAGE_DISK, STAGE_UNSTABLE: of its record */
+	uint64_t pos;      /**< once applied: the change of this ring that must be synced */
 	cn_map_done_fn fn; /**< NULL: nobody waits any more */
 	void *fn_arg;
 	uint32_t len;   /**< [bytes] of the message */
@@ -176,38 +175,29 @@ static struct pending *find_pending(struct cn_keys *k, uint32_t id)
 	return NULL;
 }
 
-void cn_keys_fail_unstable(struct cn_keys *k)
+void cn_keys_fail_applied(struct cn_keys *k)
 {
 	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
-		if (p->stage == STAGE_UNSTABLE) {
+		if (p->stage != STAGE_SENT) {
 			finish(p, -EIO);
 		}
 	}
 }
 
-/** Everything that was carried out so far stands, in a ring with quorum. */
-static void settle(struct cn_keys *k)
+/** Answers the changes whose outcome is known, in their order. */
+static void answer_applied(struct cn_keys *k)
 {
-	CN_LIST_FOREACH (struct pending, p, &k->pending, of) {
-		if (p->stage == STAGE_UNSTABLE) {
-			p->stage = STAGE_DISK;
-			cn_keys_wake(k);
-		}
-	}
-}
-
-static void look_at_disk(struct cn_keys *k)
-{
-	int rc;
-	uint64_t done = cn_keys_log_poll(k, &rc);
-
 	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
-		if (p->stage == STAGE_DISK && p->ticket <= done) {
-			finish(p, rc == 0 ? 0 : -EIO);
+		int rc;
+
+		if (p->stage != STAGE_APPLIED) {
+			continue;
 		}
-	}
-	if (done < k->ticket) {
-		cn_keys_wake(k);
+		rc = k->running ? -EINPROGRESS : cn_keys_commit_result(k, p->pos);
+		if (rc == -EINPROGRESS) {
+			return;
+		}
+		finish(p, rc);
 	}
 }
 
@@ -260,20 +250,15 @@ static enum cn_verdict take_write(
 		cn_keys_give_up(k, "out of memory");
 		return CN_DROP_NOBUF;
 	}
-	if (!k->trans) {
-		settle(k);
-	}
 	if (rc == 0) {
 		count(k);
-	}
-	if (rc == 0 && p == NULL) {
 		cn_keys_log_background(k, m->write.key);
 	}
 	if (p != NULL && rc != 0) {
 		finish(p, rc);
 	} else if (p != NULL) {
-		p->stage = k->trans ? STAGE_UNSTABLE : STAGE_DISK;
-		p->ticket = cn_keys_log_change(k, m->write.key);
+		p->stage = k->trans ? STAGE_UNSTABLE : STAGE_APPLIED;
+		p->pos = k->table.version.pos;
 	}
 	return CN_OK;
 }
@@ -287,9 +272,6 @@ static enum cn_verdict take_mark(struct cn_keys *k, const struct cn_keys_wire *m
 		count(k);
 		cn_keys_log_background(k, NULL);
 	}
-	if (!k->trans) {
-		settle(k);
-	}
 	return CN_OK;
 }
 
@@ -301,6 +283,16 @@ static enum cn_verdict take_stored(
 	if (of_this_ring(k, m)) {
 		cn_keys_member_stored(k, svc->node);
 		update_access(k);
+	}
+	return CN_OK;
+}
+
+static enum cn_verdict take_synced(
+	struct cn_keys *k, const struct cn_svc_msg *svc, const struct cn_keys_wire *m)
+{
+	if (of_this_ring(k, m)) {
+		cn_keys_member_synced(k, svc->node, m);
+		answer_applied(k);
 	}
 	return CN_OK;
 }
@@ -324,6 +316,8 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *svc)
 		return take_mark(k, &m);
 	case CN_KEYS_WIRE_STORED:
 		return take_stored(k, svc, &m);
+	case CN_KEYS_WIRE_SYNCED:
+		return take_synced(k, svc, &m);
 	case CN_KEYS_WIRE_STATE:
 	case CN_KEYS_WIRE_PART:
 	default:
@@ -337,6 +331,16 @@ static void change(void *env, bool transitional, const struct cn_view *v)
 
 	(void)v;
 	k->trans = transitional;
+	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
+		if (transitional && p->stage == STAGE_UNSTABLE) {
+			/* Another part of its ring may have applied another change with the same
+			 * effect, such as an increment, and a merge would take the two for one. */
+			finish(p, -EIO);
+		} else if (!transitional && p->stage != STAGE_SENT) {
+			p->needed = CN_KEYS_ALL; /* for the mark */
+			p->pos = 1;
+		}
+	}
 }
 
 /* Marks. */
@@ -371,8 +375,14 @@ static void update_access(struct cn_keys *k)
 	if (check_ring(k) == 0) {
 		cn_keys_log_durability(k);
 	}
-	if (may_write(k, CN_KEYS_ALL) == -EACCES) {
-		cn_keys_fail_unstable(k);
+	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
+		int rc = p->stage == STAGE_SENT ? -EAGAIN : may_write(k, p->needed);
+
+		if (rc == -EACCES) {
+			finish(p, -EIO);
+		} else if (rc == 0) {
+			p->stage = STAGE_APPLIED;
+		}
 	}
 	mark(k);
 }
@@ -416,7 +426,8 @@ static void on_time(void *env, cn_ns now)
 
 	(void)now;
 	k->wake_at = CN_NEVER;
-	look_at_disk(k);
+	cn_keys_announce_synced(k);
+	answer_applied(k);
 	cn_keys_sync_go_on(k);
 	cn_keys_announce_stored(k);
 	if (!k->running) {

@@ -2,7 +2,8 @@
 /*
  * What the files of the keys engine share: keys.c (the module, clients' changes, the ordered
  * stream), keys_sync.c (synchronisation), keys_log.c (the disk), keys_durable.c (who has stored the
- * ring's number), keys_votes.c (what a ring may change). Nobody else includes this. Role control.
+ * ring's number), keys_votes.c (what a ring may change), keys_commit.c (who has synced a change).
+ * Nobody else includes this. Role control.
  */
 #ifndef CN_KEYS_ENGINE_H
 #define CN_KEYS_ENGINE_H
@@ -21,6 +22,16 @@ struct cn_keys_peer {
 	struct cn_keys_version version;
 	uint64_t digest;
 	uint32_t unstored_votes; /**< as in struct cn_keys_wire */
+	bool reports_syncs;      /**< likewise */
+	uint32_t votes;          /**< from its last SYNCED */
+	uint64_t synced;         /**< this ring's changes up to here are on its disk */
+	uint64_t ended;          /**< up to here they are on its disk, or have failed there */
+};
+
+/** How far this node's disk has come with the positions of the table's version. */
+struct cn_keys_progress {
+	uint64_t pos; /**< 0: nothing is known */
+	bool failed;  /**< false: all up to pos are synced; true: the write of pos has failed */
 };
 
 /** Which keys a ring with quorum may change. Each value includes those before it. */
@@ -84,6 +95,8 @@ struct cn_keys {
 	bool logged_not_durable;
 	uint64_t stored_tracker;
 
+	struct cn_keys_progress announced; /**< in this ring; see keys_commit.c */
+
 	/* Changes that own clients want; see keys.c. */
 	struct cn_list pending;
 	uint32_t next_id;
@@ -110,9 +123,9 @@ struct cn_keys {
 
 /** Has on_time() called soon. @return nothing. @role control */
 void cn_keys_wake(struct cn_keys *k);
-/** Answers with -EIO the changes of which nobody can tell whether they happened. @return nothing.
+/** Answers with -EIO the own changes that were applied, but are not acknowledged. @return nothing.
  * @role control */
-void cn_keys_fail_unstable(struct cn_keys *k);
+void cn_keys_fail_applied(struct cn_keys *k);
 /** This node's table can no longer follow: the daemon leaves. @return nothing. @role control */
 void cn_keys_give_up(struct cn_keys *k, const char *why);
 
@@ -122,7 +135,8 @@ CN_MUST_CHECK int cn_keys_log_open(struct cn_keys *k, const char *dir);
 void cn_keys_log_close(struct cn_keys *k);
 /** A key, or the version (NULL), has changed. @return its ticket. @role control */
 uint64_t cn_keys_log_change(struct cn_keys *k, const char *key);
-/** As cn_keys_log_change(), if no client of this node waits. @return nothing. @role control */
+/** As cn_keys_log_change(), but leaves a broken file to its next repair. @return nothing. @role
+ * control */
 void cn_keys_log_background(struct cn_keys *k, const char *key);
 /** The whole table has changed. @return its ticket. @role control */
 uint64_t cn_keys_log_all(struct cn_keys *k);
@@ -134,6 +148,20 @@ uint64_t cn_keys_log_all(struct cn_keys *k);
  * @role control
  */
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc);
+/** Polls the disk, as cn_keys_log_poll() does. @return how far it has come. @role control */
+struct cn_keys_progress cn_keys_log_progress(struct cn_keys *k);
+
+/** Polls the disk, and sends SYNCED if there is news. @return nothing. @role control */
+void cn_keys_announce_synced(struct cn_keys *k);
+/** Takes a member's SYNCED for this ring. @return nothing. @role control */
+void cn_keys_member_synced(struct cn_keys *k, uint32_t node, const struct cn_keys_wire *m);
+/**
+ * Judges the change at a position of this ring.
+ *
+ * @return 0: no later quorum can miss it; -EINPROGRESS; -EIO: too many disks have failed
+ * @role control
+ */
+int cn_keys_commit_result(const struct cn_keys *k, uint64_t pos);
 
 /** @return the votes, once the provider has counted this ring. @role control */
 struct cn_keys_votes cn_keys_votes(const struct cn_keys *k);

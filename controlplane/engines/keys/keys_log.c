@@ -128,6 +128,26 @@ uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc)
 	return done;
 }
 
+struct cn_keys_progress cn_keys_log_progress(struct cn_keys *k)
+{
+	const uint64_t pos = k->table.version.pos;
+	int rc;
+	const uint64_t done = cn_keys_log_poll(k, &rc);
+	const uint64_t open = k->ticket - done;
+
+	if (open != 0) {
+		cn_keys_wake(k);
+	}
+	if (k->broken || (rc != 0 && open == 0)) {
+		return (struct cn_keys_progress){.pos = pos, .failed = true};
+	}
+	if (rc != 0 || done < k->base_ticket) {
+		return (struct cn_keys_progress){0};
+	}
+	/* Since the last whole table, each change has had a ticket of its own. */
+	return (struct cn_keys_progress){.pos = pos - CN_MIN(pos, open)};
+}
+
 static int load(struct cn_keys *k, const uint8_t *data, size_t len)
 {
 	struct cn_keys_disk_found found;
@@ -173,8 +193,8 @@ int cn_keys_log_open(struct cn_keys *k, const char *dir)
 		.log = k->host->log,
 		.env = k->host->env,
 		.name = "shared_keys",
-		.effect = "Changes of shared keys take effect, but this node's clients get "
-			  "CS_ERR_FAILED_OPERATION for theirs."};
+		.effect = "Changes of shared keys succeed only while enough other members sync "
+			  "them."};
 	(void)snprintf(
 		k->health.path, sizeof k->health.path, "%s/shared_keys_%u", dir, k->host->node);
 	(void)cn_keys_log_all(k); /* nobody waits for it */

@@ -63,6 +63,7 @@ void cn_keys_sync_init(void *env, const struct cn_view *v)
 	k->alike = false;
 	k->mark_sent = false;
 	k->stored_due = false;
+	k->announced = (struct cn_keys_progress){0};
 	k->sending = false;
 	k->state_due = false;
 	k->all_sent = false;
@@ -119,6 +120,7 @@ static bool send_state(struct cn_keys *k)
 	uint8_t buf[CN_KEYS_WIRE_HEAD];
 
 	w.unstored_votes = cn_keys_unstored_votes(k);
+	w.reports_syncs = true;
 	k->stored_due = w.unstored_votes != 0;
 	return k->host->sync_send(
 		k->host->env, CN_KEYS_WIRE_FN, buf, cn_keys_wire_encode(&w, buf, sizeof buf));
@@ -207,7 +209,8 @@ static enum cn_verdict take_state(
 	k->peers[i] = (struct cn_keys_peer){.told = true,
 		.version = {.ring_seq = m->ring_seq, .pos = m->pos},
 		.digest = m->digest,
-		.unstored_votes = m->unstored_votes};
+		.unstored_votes = m->unstored_votes,
+		.reports_syncs = m->reports_syncs};
 	if (++k->n_told == k->n_members) {
 		decide(k);
 	}
@@ -312,7 +315,7 @@ void cn_keys_sync_activate(void *env)
 	k->alike = true;
 	if (!equal(&own, &k->peers[k->best])) {
 		/* What was delivered here alone is gone with this, or is in it: nobody knows. */
-		cn_keys_fail_unstable(k);
+		cn_keys_fail_applied(k);
 		k->alike = install(k);
 		if (!k->alike) {
 			cn_keys_give_up(k, "the copy from another node is incomplete");

@@ -92,6 +92,11 @@ enum cn_verdict cn_keys_wire_decode(
 		return CN_OK;
 	case CN_KEYS_WIRE_STATE:
 		ret->unstored_votes = ret->n; /* they share a field */
+		ret->reports_syncs = ret->id != 0;
+		return CN_OK;
+	case CN_KEYS_WIRE_SYNCED:
+		ret->votes = ret->n;
+		ret->failed = ret->id != 0;
 		return CN_OK;
 	case CN_KEYS_WIRE_MARK:
 	case CN_KEYS_WIRE_STORED:
@@ -123,6 +128,24 @@ bool cn_keys_wire_entry(struct cn_keys_wire *m, char *key, struct cn_map_value *
 	return true;
 }
 
+/** @return what travels in the field `id` */
+static uint32_t id_field(const struct cn_keys_wire *m)
+{
+	switch (m->kind) {
+	case CN_KEYS_WIRE_PART:
+		return m->last;
+	case CN_KEYS_WIRE_STATE:
+		return m->reports_syncs;
+	case CN_KEYS_WIRE_SYNCED:
+		return m->failed;
+	case CN_KEYS_WIRE_WRITE:
+	case CN_KEYS_WIRE_MARK:
+	case CN_KEYS_WIRE_STORED:
+	default:
+		return m->id;
+	}
+}
+
 uint32_t cn_keys_wire_encode(const struct cn_keys_wire *m, uint8_t *dst, size_t cap)
 {
 	struct cn_wr w = cn_wr_init(dst, cap);
@@ -137,12 +160,14 @@ uint32_t cn_keys_wire_encode(const struct cn_keys_wire *m, uint8_t *dst, size_t 
 	cn_wr_u64(&w, m->ring_seq);
 	cn_wr_u64(&w, m->pos);
 	cn_wr_u64(&w, m->digest);
-	cn_wr_u32(&w, m->kind == CN_KEYS_WIRE_PART ? m->last : m->id);
+	cn_wr_u32(&w, id_field(m));
 	cn_wr_u32(&w, write ? (uint32_t)m->write.by : 0);
 	cn_wr_u32(&w, key_len);
 	cn_wr_u32(&w, write ? m->write.value.len : 0);
 	cn_wr_u32(&w, write ? m->write.expected.len : 0);
-	cn_wr_u32(&w, m->kind == CN_KEYS_WIRE_STATE ? m->unstored_votes : m->n);
+	cn_wr_u32(&w, m->kind == CN_KEYS_WIRE_STATE    ? m->unstored_votes
+		      : m->kind == CN_KEYS_WIRE_SYNCED ? m->votes
+						       : m->n);
 	if (write) {
 		cn_wr_copy(&w, m->write.key, key_len);
 		cn_wr_copy(&w, m->write.value.data, m->write.value.len);

@@ -27,21 +27,25 @@ enum cn_keys_wire_kind {
 	CN_KEYS_WIRE_MARK = 2,  /**< this ring has quorum: its members agree on what they have */
 	CN_KEYS_WIRE_STATE = 3, /**< version and digest of the sender's table, in synchronisation */
 	CN_KEYS_WIRE_PART = 4,  /**< a part of the sender's table, in synchronisation */
-	CN_KEYS_WIRE_STORED = 5 /**< the sender has stored the ring's number since its STATE */
+	CN_KEYS_WIRE_STORED = 5, /**< the sender has stored the ring's number since its STATE */
+	CN_KEYS_WIRE_SYNCED = 6  /**< how far the sender's disk has come with this ring's changes */
 };
 
 /** One message in host order. */
 struct cn_keys_wire {
 	enum cn_keys_wire_kind kind;
-	uint32_t rep;      /**< WRITE, MARK, STORED: representative of the sender's ring */
-	uint64_t ring_seq; /**< WRITE, MARK, STORED: that ring; STATE, PART: table's version */
-	uint64_t pos;      /**< STATE, PART: version of the table */
+	uint32_t rep;      /**< not STATE, PART: representative of the sender's ring */
+	uint64_t ring_seq; /**< that ring; STATE, PART: the table's version */
+	uint64_t pos;      /**< STATE, PART: version of the table; SYNCED: of the last change */
 	uint64_t digest;   /**< STATE, PART: of the table */
 	uint32_t id;       /**< WRITE: the sender's name for it */
 	uint32_t n;        /**< PART: keys in it */
 	bool last;         /**< PART: no more follow */
 	/** STATE: 0 if the sender has stored the ring's number, else its votes, at least 1. */
 	uint32_t unstored_votes;
+	bool reports_syncs; /**< STATE: the sender sends SYNCED */
+	bool failed;        /**< SYNCED: the change at pos is not on its disk */
+	uint32_t votes;     /**< SYNCED: the sender's */
 	/** WRITE: the change; decoded, it points into the message and the two fields below. */
 	struct cn_map_write write;
 	char key[CN_MAP_KEY_MAX + 1];

@@ -1,6 +1,7 @@
 # Keys below `shared.`, equal on every node.
 keys_engine_lib = static_library('keys_engine',
   'keys.c',
+  'keys_commit.c',
   'keys_disk.c',
   'keys_durable.c',
   'keys_log.c',

@@ -616,20 +616,6 @@ uint32_t cn_vote_members(const struct cn_vote *v)
 	return sum_members(v).total;
 }
 
-uint32_t cn_vote_spare(const struct cn_vote *v)
-{
-	const struct cn_vote_conf *c = &v->conf;
-	struct sum s = sum_members(v);
-	/* A restart undoes expected votes that were lowered at run time. */
-	uint32_t expected = CN_MAX(CN_MAX(s.expected, s.total), c->expected);
-	uint32_t needed = expected - expected / 2; /* the rest is no majority */
-
-	if (cn_vote_may_split(v) || c->master_wins || v->device != 0) {
-		return 0;
-	}
-	return s.total > needed ? s.total - needed : 0;
-}
-
 /** @return the votes of the nodes that are not members */
 static uint32_t votes_outside(const struct cn_vote *v)
 {
@@ -669,6 +655,14 @@ uint32_t cn_vote_least(const struct cn_vote *v)
 {
 	/* Expected votes that were lowered by hand count, too. */
 	return CN_MIN(least_quorum(v), v->quorum > v->device ? v->quorum - v->device : 1);
+}
+
+uint32_t cn_vote_spare(const struct cn_vote *v)
+{
+	const uint32_t least = cn_vote_least(v);
+	const uint32_t outside = votes_outside(v);
+
+	return least > outside ? least - outside - 1 : 0;
 }
 
 bool cn_vote_is_contested(const struct cn_vote *v)

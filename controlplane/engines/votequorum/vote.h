@@ -225,8 +225,7 @@ struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_no
 uint32_t cn_vote_members(const struct cn_vote *v);
 
 /** How many of the members' votes may be left out so that every quorum still contains one of the
- * other members. 0 with a quorum device, or an option that lets less than a majority be quorate.
- * @param v state @return votes @role any */
+ * other members. The answer errs towards fewer. @param v state @return votes @role any */
 uint32_t cn_vote_spare(const struct cn_vote *v);
 
 /** The fewest votes with which some of the members could have quorum, now or later, without the

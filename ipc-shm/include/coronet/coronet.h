@@ -53,9 +53,8 @@ cs_error_t coronet_finalize(coronet_handle_t handle);
 /**
  * Sets a key of the default map if it has the expected value, in one atomic step. For a key below
  * `shared.` it is atomic in the whole cluster: of two nodes that expect the same value one wins,
- * and the call returns when the own node has it on disk. The others may not have it there yet: if
- * all nodes lose power at once, and a majority without it starts first, it is overwritten. Other
- * keys belong to this node only.
+ * and the call returns when every later quorum includes a node that has it on disk. Other keys
+ * belong to this node only.
  *
  * @param handle   connection
  * @param key      its name
@@ -66,7 +65,7 @@ cs_error_t coronet_finalize(coronet_handle_t handle);
  *   CS_ERR_NAME_TOO_LONG: not a valid name; CS_ERR_NO_SPACE: keys below `shared.` may hold 64 MiB,
  *   each of them 72 bytes besides its name and value; CS_ERR_ACCESS: a read-only key, a ring that
  *   does not confirm, or a member of the ring is not a Coronet node; CS_ERR_TRY_AGAIN: no ring now;
- *   CS_ERR_FAILED_OPERATION: it may be done or not (the ring broke meanwhile, or the disk failed);
+ *   CS_ERR_FAILED_OPERATION: it may be done or not (the ring broke meanwhile, or disks failed);
  *   CS_ERR_BAD_HANDLE; CS_ERR_LIBRARY: the daemon is gone
  */
 cs_error_t coronet_compare_and_set(coronet_handle_t handle, const char *key,

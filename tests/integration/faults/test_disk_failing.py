@@ -4,7 +4,9 @@
 cause, repeat no ring id, and catch up once the disk works again."""
 
 import os
+import select
 import signal
+import subprocess
 
 import harness  # noqa: F401
 import netns
@@ -32,7 +34,7 @@ def read_only(args):
         for i in (1, 3):
             c.wait_log(i, "are writable again")
         expect("set with two sound disks", c.must(3, "set", "shared.a", "x"), OK)
-        expect("set on the read-only disk", c.must(1, "set", "shared.a", "y"), FAILED_OPERATION)
+        expect("set on the read-only disk", c.must(1, "set", "shared.a", "y"), OK)
         expect("the file covers the ring", c.ring_number(2) >= rings[-1]["seq"], True)
         c.kill(1, 2, 3)
         c.refuses_to_start(1, READ_ONLY)
@@ -65,7 +67,10 @@ def failing_disk(args):
         good = {(i, name): c.read(i, name) for i in faults
                 for name in (f"ringid_{i}", f"blackbox-{i}")}
         for i in (1, 2):  # before the next ring, in which too few disks work for changes
-            expect("set", c.must(i, "set", "shared.a", f"of {i}"), FAILED_OPERATION)
+            expect("set", c.must(i, "set", "shared.a", f"of {i}"), OK)
+        c.fault(4, "write")
+        expect("set with one sound file", c.must(3, "set", "shared.b", "x"), FAILED_OPERATION)
+        c.fault(4)
         c.restart(4)
         for i in faults:
             c.reports(i, f"ringid_{i}", IO_ERROR)
@@ -109,7 +114,7 @@ def forgotten_ring(args):
 
 
 def hanging_disk(args):
-    """The disk of the representative stops responding; only its own clients' changes fail."""
+    """The disk of the representative stops responding; the changes of all clients go on."""
     with Disks(args) as c:
         c.start()
         c.wait_ring([1, 2, 3])
@@ -118,8 +123,8 @@ def hanging_disk(args):
         c.restart(3)
         c.reports(1, "ringid_1", HANGS, logged=False)  # the log hangs too
         expect("set with quorum", c.must(2, "set", "shared.a", "x"), OK)
+        expect("set on the hanging disk", c.must(1, "set", "shared.a", "y"), OK)
         if args.full:
-            expect("set", c.must(1, "set", "shared.a", "y"), FAILED_OPERATION)
             for name in ("shared_keys_1", "log"):
                 c.reports(1, name, HANGS, logged=False)
             expect("exit status", c.stop(1, timeout=60), {1: 0})
@@ -129,6 +134,29 @@ def hanging_disk(args):
             c.wait_log(1, f"Cannot write the flight recorders to .*: {HANGS}")
             c.wait_log(1, "Flight recorders written")
     return "all three in one ring"
+
+
+def slow_majority(args):
+    """Nodes 2 and 3 are slow to sync a change. All daemons are killed, and these two return."""
+    with Disks(args) as c:
+        c.start()
+        c.wait_ring([1, 2, 3])
+        expect("set", c.must(1, "set", "shared.a", "old"), OK)
+        for i in (2, 3):
+            c.fault(i, "hang")
+        client = c.call(1, "calls", stdin=subprocess.PIPE)
+        print("set", "shared.a", "new", sep="\t", file=client.stdin, flush=True)
+        vsrun.wait_for(lambda: b"new" in c.read(1, "shared_keys_1"), 60, "node 1 stores nothing")
+        if not select.select([client.stdout], [], [], 1)[0]:
+            c.fault(3)
+        expect("set", int(client.stdout.readline()), OK)
+        c.kill(1, 2, 3)
+        for i in (2, 3):
+            c.fault(i)
+        c.start(2, 3)
+        c.wait_ring([2, 3])
+        expect_kept("the acknowledged value", b"new".hex() in c.equal(2, 3), True)
+    return "the acknowledged change stays"
 
 
 def beside_corosync(args):
@@ -143,7 +171,7 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("read-only", read_only), ("failing disk", failing_disk),
                        ("forgotten ring", forgotten_ring), ("hanging disk", hanging_disk),
-                       ("beside Corosync", beside_corosync)])
+                       ("slow majority", slow_majority), ("beside Corosync", beside_corosync)])
 
 
 if __name__ == "__main__":

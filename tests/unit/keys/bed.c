@@ -144,7 +144,7 @@ static bool host_send(void *env, uint16_t function, const void *body, uint32_t l
 {
 	struct node *n = env;
 
-	assert_true(safe);
+	assert_true(safe || *(const uint8_t *)body == CN_KEYS_WIRE_SYNCED);
 	return !n->full && put(&n->out, n->id, function, body, len);
 }
 
@@ -452,8 +452,7 @@ void bed_forge(uint32_t from, uint16_t function, const void *body, uint32_t len)
 	free(m.data);
 }
 
-/** Disks are written by threads: they are waited for. */
-static bool clocks(void)
+bool bed_tick(void)
 {
 	bool busy = false;
 
@@ -478,7 +477,7 @@ void bed_settle(void)
 	bool busy = true;
 
 	while (busy) {
-		busy = clocks(); /* first: a timer may send */
+		busy = bed_tick(); /* first: a timer may send */
 		for (uint32_t i = 0; i < n_nodes; i++) {
 			busy = busy || (nodes[i].e != NULL && nodes[i].ring != UINT32_MAX &&
 					       nodes[i].out.n != 0);
@@ -725,7 +724,7 @@ static void synchronise(struct ring *r, bool whole, uint32_t (*pick)(uint32_t be
 			if (r->stranger) {
 				break; /* it says nothing, and nobody waits for it */
 			}
-			(void)clocks();
+			(void)bed_tick();
 		}
 		steps--;
 	}

@@ -64,6 +64,8 @@ int bed_set(uint32_t node, const char *key, const char *value, int *ret_rc);
 
 /** Delivers up to n of the messages that wait, chosen by pick, to all of their ring. */
 void bed_deliver(uint32_t n, uint32_t (*pick)(uint32_t below));
+/** Runs the engines' timers. @return whether an engine still has one, as for its disk */
+bool bed_tick(void);
 /** Delivers everything and waits for the disks. */
 void bed_settle(void);
 /** A message of `from`, delivered in its ring; body as on the wire. */

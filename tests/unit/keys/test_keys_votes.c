@@ -132,6 +132,16 @@ static void write__no_provider_and_no_nodelist__only_records(void **state)
 	assert_int_equal(set(1, RECORD), 0);
 }
 
+static void write__a_member_sends_no_synced__the_own_disk_decides(void **state)
+{
+	(void)state;
+	start(2, &(struct cn_vote_conf){.two_node = true});
+	bed_engine(1)->peers[1].reports_syncs = false;
+	bed_full(2, true);
+	bed_engine(2)->peers[1].reports_syncs = false;
+	assert_int_equal(set(1, "shared.a"), 0);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_teardown(f, bed_close)
@@ -141,6 +151,7 @@ int main(void)
 		CASE(write__under_way_when_a_pair_splits__refused),
 		CASE(write__four_nodes_and_a_device__needs_three),
 		CASE(write__no_provider__needs_all_and_records_half),
+		CASE(write__a_member_sends_no_synced__the_own_disk_decides),
 		CASE(write__no_provider_and_no_nodelist__only_records),
 	};
 #undef CASE

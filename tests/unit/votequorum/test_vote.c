@@ -656,6 +656,7 @@ static void vote_is_contested__any_history__each_quorum_meets_each_ring_that_con
 		struct cn_vote_conf conf = options[k / 5];
 		uint32_t n = 2 + k % 5;
 		uint64_t quorums = 0, confirming = 0; /* a bit for each set of nodes */
+		int spare[64] = {0};
 
 		conf.votes = 1;
 		conf.listed_votes = conf.listed_voters = n;
@@ -669,11 +670,12 @@ static void vote_is_contested__any_history__each_quorum_meets_each_ring_that_con
 
 			quorums |= (uint64_t)v->quorate << mask;
 			confirming |= (uint64_t)(v->quorate && !cn_vote_is_contested(v)) << mask;
+			spare[mask] = CN_MAX(spare[mask], (int)cn_vote_spare(v));
 		}
 		assert_true(k >= 5 || confirming == quorums); /* a plain majority loses nothing */
 		for (uint32_t i = 0; i < 64 * 64; i++) {
 			assert_true((quorums >> i / 64 & confirming >> i % 64 & 1) == 0 ||
-				    (i / 64 & i % 64) != 0);
+				    __builtin_popcount(i / 64 & i % 64) > spare[i % 64]);
 		}
 	}
 }
@@ -693,15 +695,16 @@ static void vote_is_contested__votes_set_by_hand__the_missing_nodes_still_count(
 	assert_true(quorate(0x2) && !confirms(0x2));
 }
 
-static void vote_spare__quorum_without_a_majority_of_nodes__none(void **state)
+static void vote_spare__quorum_without_a_majority_of_nodes__fewer(void **state)
 {
 	(void)state;
 	assert_int_equal(spare_in(2, 3, (struct cn_vote_conf){.two_node = true}), 0);
-	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.tie = CN_VOTE_TIE_LOWEST}), 0);
-	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.last_man = true}), 0);
-	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.downscale = true}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.tie = CN_VOTE_TIE_LOWEST}), 1);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.last_man = true}), 1);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.downscale = true}), 2);
 	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.master_wins = true}), 0);
-	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.device_votes = 1}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.device_votes = 1}), 1);
+	assert_int_equal(spare_in(2, 3, (struct cn_vote_conf){.device_votes = 1}), 0);
 }
 
 int main(void)
@@ -728,7 +731,7 @@ int main(void)
 			vote_is_contested__any_history__each_quorum_meets_each_ring_that_confirms),
 		cmocka_unit_test(
 			vote_is_contested__votes_set_by_hand__the_missing_nodes_still_count),
-		cmocka_unit_test(vote_spare__quorum_without_a_majority_of_nodes__none),
+		cmocka_unit_test(vote_spare__quorum_without_a_majority_of_nodes__fewer),
 		cmocka_unit_test(vote_configure__more_expected__barrier_follows),
 		cmocka_unit_test(vote_hear__more_nodes_than_places__the_dead_are_forgotten),
 	};

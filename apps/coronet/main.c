@@ -51,7 +51,7 @@ static const struct command {
 		"  --patience NAME   short for fast failover, without sbd or dlm (corosync)\n"
 		"  --poll-core CPU   for latency: a CPU that the poll thread has to itself\n"
 		"  --mtu BYTES       the MTU of all ports and switches, for jumbo frames\n"
-		"  --no-encryption   send in the clear, as udpu and udp always do\n"
+		"  --no-encryption   send in the clear, which udpu and udp need\n"
 		"  --config FILE     where to write the configuration (" CN_CONF_FILE ")\n"
 		"  --key FILE        where to write the key (authkey beside the configuration)\n"
 		"  --force           replace both files if they exist\n"},

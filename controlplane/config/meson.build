@@ -3,6 +3,7 @@ config_src = files(
   'conf.c',
   'apply/conf_addresses.c',
   'apply/conf_apply.c',
+  'apply/conf_cleartext.c',
   'apply/conf_crypto.c',
   'conf_diag.c',
   'conf_diff.c',

@@ -188,7 +188,8 @@ def commands(args):
 
 def conf_with(section, key, value):
     """A configuration of one node in which this key has this value."""
-    tree = {"totem": {"version": 2, "cluster_name": "compat", "transport": "udpu"},
+    tree = {"totem": {"version": 2, "cluster_name": "compat", "transport": "udpu",
+                      "crypto_cipher": "none"},
             "nodelist": {"node": {"nodeid": 1, "ring0_addr": f"{netns.PREFIX}.1"}}}
     *path, key = [name for name in section.split(".") if name not in ("N", "NAME")] + \
         key.replace("NAME", "memory_used").split(".")

@@ -2,7 +2,8 @@
 """Configuration files as other programs write them, and what a node needs to run one unchanged.
 
 tests/data/conf/pcs.conf is the output of `pcs cluster setup` 0.11.5 for three nodes;
-proxmox.conf has the form that Proxmox VE generates. Both use the addresses of netns.py.
+proxmox.conf and crmsh.conf have the forms that Proxmox VE and crmsh 5.1 generate. These use the
+addresses of netns.py.
 debian.conf is the file of Debian 12's package corosync 3.1.7.
 """
 

@@ -12,7 +12,7 @@ from conf_host import judge
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 CORPUS = os.path.join(ROOT, "tests", "fuzz", "corpus", "conf")
-with open(os.path.join(ROOT, "docs", "examples", "udpu.conf"), encoding="utf-8") as example:
+with open(os.path.join(ROOT, "tests", "data", "conf", "udpu.conf"), encoding="utf-8") as example:
     EXAMPLE = example.read()
 CLEAN = EXAMPLE.replace("votequorum\n", "votequorum\n\twait_for_all: 1\n")
 
@@ -103,8 +103,10 @@ def corosync_reading(args):
         (sub("example$", '"example"'), 'cluster_name: "example"\n', r":4: .*quotation mark"),
         (sub("example$", "example;"), "cluster_name: example;\n", r":4: .*semicolon"),
         (sub("node2$", "node2\u00a0"), "name: node2\u00a0\n", r"invisible character U\+00A0"),
-        (totem("secauth: yes"), "secauth: off\n", r':4: .*default "off".*"secauth: on"'),
-        (totem("secauth: on # safe"), "secauth: off\n", r'default "off".*comment'),
+        (totem("clear_node_high_bit: on"), "clear_node_high_bit: no\n",
+         r':4: .*default "no".*"clear_node_high_bit: yes"'),
+        (totem("clear_node_high_bit: yes # safe"), "clear_node_high_bit: no\n",
+         r'default "no".*comment'),
         (totem("block_unlisted_ips: No"), "block_unlisted_ips: yes\n", r'default "yes"'),
         (sub("token: 1000", "TOKEN: 1000"), "token: 3650 ms\n", r'case-sensitive.*"token"'),
         (sub("^logging", "Logging"), "to_syslog: yes\n", r'case-sensitive.*"logging"'),

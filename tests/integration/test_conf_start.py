@@ -211,17 +211,17 @@ def state_directory(args):
 
 
 def unused_key(args):
-    """A file that relies on encryption by default is warned of, by -t and at the start."""
+    """A key that only authenticates is warned of, by -t and at the start, unless the file says
+    that it wants no cipher."""
     host = Host(args)
     with open(f"{host.dir}/key", "wb") as f:
         f.write(os.urandom(256))
     warning = "there is a key but no crypto_cipher"
     for key, totem, warned, logged in (
-            ("key", {}, True, "none, crypto_hash none"),
             ("key", {"crypto_hash": "sha1"}, True, "none, crypto_hash sha1"),
             ("key", {"crypto_cipher": "none"}, False, "none, crypto_hash none"),
             ("key", {"secauth": "on"}, False, "aes256, crypto_hash sha256"),
-            ("absent", {}, False, "none, crypto_hash none")):
+            ("absent", {"secauth": "off"}, False, "none, crypto_hash none")):
         host.write(totem={"transport": "knet", "keyfile": f"{host.dir}/{key}", **totem})
         status, said = host.run(*host.argv, "-t")
         expect(status == 0 and (warning in said) == warned, f"-t with {totem}: {status}, {said}")

@@ -238,7 +238,8 @@ def main():
 
     def init(transport):
         return f"coronet init, {transport}", part(hot_ring.from_init,
-                                                  argv=["--transport", transport])
+                                                  argv=["--transport", transport,
+                                                        "--no-encryption"])
 
     faults = (holder_killed, holder_killed_unaware, offerer_killed, holder_cut_off, offerer_cut_off,
               client_killed)

@@ -41,6 +41,8 @@ REFUSED = [
     (["10.0.0.1,10.0.1.1"], 1, "write NAME=10.0.0.1"),
     (["a=" + ",".join(f"10.0.{i}.1" for i in range(9))], 1, "more than 8 addresses"),
     ([f"10.0.{i // 200}.{i % 200 + 1}" for i in range(385)], 1, "at most 384 nodes"),
+    (["--transport", "udpu", *ONE_LINK], 1, "udpu cannot encrypt.*--no-encryption"),
+    (["--transport", "udp", *ONE_LINK], 1, "udp cannot encrypt.*--no-encryption"),
     (["--transport", "udpu", *TWO_LINKS], 1, "udpu takes at most 1"),
     (["--transport", "dpdk", *ONE_LINK], 1, "one --device per link"),
     (["--transport", "dpdk", *["--device", "x"] * 3, *TWO_LINKS], 1, "2 needed, 3 given"),
@@ -69,10 +71,11 @@ def knet(args):
 
 
 def udp(args):
-    ring(args, ["--transport", "udpu", *ONE_LINK], ["transport: udpu\n", "not encrypted"])
-    ring(args, ["--transport", "udp", f"{netns.PREFIX6}::1", f"{netns.PREFIX6}::2"],
-         ["transport: udp\n", "multicast"], family=6)
-    Folder(args).written("--transport", "udp", *ONE_LINK)
+    ring(args, ["--transport", "udpu", "--no-encryption", *ONE_LINK],
+         ["transport: udpu\n", "not encrypted"])
+    ring(args, ["--transport", "udp", "--no-encryption", f"{netns.PREFIX6}::1",
+                f"{netns.PREFIX6}::2"], ["transport: udp\n", "multicast"], family=6)
+    Folder(args).written("--transport", "udp", "--no-encryption", *ONE_LINK)
 
 
 def latency(args):
@@ -87,7 +90,7 @@ def latency(args):
                           timeout=60, check=False)
     expect("\nok   token 100 ms: " in done.stdout, done.stdout + done.stderr)
     text, _ = Folder(args).written("--profile", "latency", "--poll-core", "0", "--transport",
-                                   "udpu", *ONE_LINK)
+                                   "udpu", "--no-encryption", *ONE_LINK)
     expect("idle: spin\n\tpoll_core: 0\n" in text and "crypto" not in text, text)
 
 

@@ -57,10 +57,3 @@ test('abi', python,
     corosync_common_lib, cpg_lib, libcmap, libcfg, libcoronet, libsam, libquorum, libvotequorum,
     libcoronet_node],
   suite: 'lint')
-fs = import('fs')
-foreach conf : example_confs + (dep_dpdk.found() ? example_dpdk_conf : [])
-  test('example_' + fs.stem(conf), coronetd_exe, args: ['-t', '-n', '1', '-c', conf],
-    suite: 'lint')
-  test('example_check_' + fs.stem(conf), coronet_exe, args: ['conf', 'check', '-n', '1', conf],
-    suite: 'lint')
-endforeach

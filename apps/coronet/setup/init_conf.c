@@ -82,7 +82,7 @@ bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
 
 bool cn_init_conf_encrypts(const struct cn_init_conf *c)
 {
-	return c->wants_encryption && c->transport->can_encrypt;
+	return c->wants_encryption;
 }
 
 bool cn_init_conf_uses_gcm(const struct cn_init_conf *c)
@@ -270,6 +270,14 @@ static bool check_patience(const struct cn_init_conf *c)
 		       "--patience \"%s\": choose auto, short or corosync", c->patience);
 }
 
+static bool check_encryption(const struct cn_init_conf *c)
+{
+	return !c->wants_encryption || c->transport->can_encrypt ||
+	       cn_init_conf_refuse("transport %s cannot encrypt: choose --transport knet, or add "
+				   "--no-encryption",
+		       c->transport->name);
+}
+
 bool cn_init_conf_check(const struct cn_init_conf *c)
 {
 	size_t len = strlen(c->key_file);
@@ -281,7 +289,8 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 			c->key_file);
 	}
 	return check_word("cluster name", c->cluster_name, NAME_CHARS) && check_links(c) &&
-	       check_devices(c) && check_mtu(c) && check_poll_core(c) && check_patience(c);
+	       check_devices(c) && check_mtu(c) && check_poll_core(c) && check_patience(c) &&
+	       check_encryption(c);
 }
 
 /** Without the key, a daemon has the patience that sbd and dlm need. */

@@ -4,6 +4,7 @@
  */
 #include "controlplane/config/apply/conf_crypto.h"
 
+#include "controlplane/config/apply/conf_cleartext.h"
 #include "dataplane/transport/crypto/secret.h"
 #include "rings/base/descriptor.h"
 #include "rings/base/pipe_read.h"
@@ -50,14 +51,18 @@ int cn_conf_crypto_apply(struct cn_conf_job *j)
 									: "totem.secauth";
 	if (cipher && !hash) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.crypto_cipher",
-			"crypto_cipher is \"%s\" without a crypto_hash: it needs one that is not "
-			"none",
+			"crypto_cipher is \"%s\" without a crypto_hash: write `crypto_hash: "
+			"sha256`",
 			t->crypto_cipher);
 	} else if ((cipher || hash) && !cn_conf_is_knet(j->c) && t->transport != CN_CONF_RDMA) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
 			"encryption is on (crypto_cipher \"%s\", crypto_hash \"%s\"): with udp, "
-			"udpu and their forms of dpdk only none is allowed; use knet or rdma",
-			t->crypto_cipher, t->crypto_hash);
+			"udpu and their forms of dpdk only none is allowed; write %sand restart "
+			"all "
+			"nodes",
+			t->crypto_cipher, t->crypto_hash, cn_conf_cleartext_transport_remedy(j->c));
+	} else {
+		cn_conf_cleartext_check(j);
 	}
 	return 0;
 }

@@ -191,9 +191,9 @@ static const struct apply_case cases[] = {
 	{TOTEM(UDPU "interface {\nknet_link_priority: 2\n}\n") ONE, 5, "only 1 is allowed"},
 	/* encryption */
 	{TOTEM(UDPU "secauth: on\n") ONE, 4, "encryption is on"},
-	{TOTEM(UDPU "secauth: yes\n") ONE, -1, "totem.crypto_cipher=none"},
-	{TOTEM(UDPU "secauth: on\ncrypto_cipher: none\ncrypto_hash: none\n") ONE, -1,
-		"totem.crypto_hash=none"},
+	{TOTEM(UDPU "secauth: yes\n") ONE, 4, "write `secauth: off`"},
+	{TOTEM(UDPU "secauth: on\ncrypto_cipher: none\ncrypto_hash: none\n") ONE, 4,
+		"a line with `none` overrides it"},
 	{TOTEM(UDPU "crypto_hash: sha1\n") ONE, 4, "only none is allowed"},
 	{TOTEM("secauth: on\n") ONE, -1, "totem.crypto_cipher=aes256 totem.crypto_hash=sha256"},
 	{TOTEM("crypto_cipher: aes128\n") ONE, 3, "without a crypto_hash"},

@@ -104,7 +104,7 @@ static void key_read__no_usable_file__refused_unless_there_is_no_hash(void **sta
 	struct cn_conf_diags d = {0};
 
 	(void)state;
-	(void)snprintf(items, sizeof(items), "keyfile: /nonexistent/key");
+	(void)snprintf(items, sizeof(items), "secauth: off\nkeyfile: /nonexistent/key");
 	assert_int_equal(read_key(), 0);
 	assert_int_equal(key->hash, CN_HASH_NONE);
 	(void)snprintf(items, sizeof(items), "secauth: on\nkeyfile: /dev/zero");

@@ -52,7 +52,7 @@ void *__wrap_realloc(void *p, size_t size)
 }
 
 static const char text[] =
-	"totem {\nversion: 2\ntransport: udp\ncluster_name: c\nsecauth: yes\ntokn: 1\n"
+	"totem {\nversion: 2\ntransport: udp\ncluster_name: c\nclear_node_high_bit: on\ntokn: 1\n"
 	"interface {\nlinknumber: 0\nmcastaddr: 239.1.1.1\nknet_transport: udp\n}\n}\n"
 	"nodelist {\nnode {\nname: vm\nring0_addr: 127.0.0.1\nnodeid: 1\n}\n"
 	"node {\nname: b\nring0_addr: alpha\n}\n}\n"

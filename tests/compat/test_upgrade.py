@@ -48,8 +48,6 @@ CIPHERS = {"clear": ({"crypto_cipher": "none", "crypto_hash": "none"}, ""),
 GROUPS = {"long": ("--rate", 20, "--min", 300_000, "--max", 400_000),
           "short": ("--random", "--rate", 60, "--max", 500)}
 FIREWALL = "nft 'table inet closed { chain c { type filter hook input priority 0; drop; }; }'"
-# A veth has only queue 0.
-NO_SOCKET = "net_af_xdp0,iface=eth0,start_queue=1"
 TUNNEL = """ip addr flush dev eth0; ip addr add 10.79.0.{me}/24 dev eth0
 ip link add vx0 up type vxlan id 7 remote 10.79.0.{peer} dev eth0 dstport 4789
 ip addr add {address}/24 dev vx0"""
@@ -262,23 +260,6 @@ def safe_flood(args):
         return f"{count} messages in {run.figures(2)['srp.mcast_rx']} frames"
 
 
-def af_xdp_under_ipsec(args):
-    """The release ignores the policies, so today's node has to answer it in the clear. Without an
-    inbound policy, what arrives on a queue that has no AF_XDP socket also reaches the UDP socket,
-    as a decrypted datagram would."""
-    netns.CoronetXdp.of_build(args.build)  # NotRun without root
-    cases = list(itertools.product((NO_SOCKET, "eth0"), (["out"], ["out", "in"]), ((2, 1), (1, 2))))
-    for device, directions, order in cases if args.full else cases[:1]:
-        kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
-        kinds[1].device = device
-        with vsrun.Run(args.build, 2, kind=kinds) as run:
-            for node, direction in itertools.product(run.cluster.nodes.values(), directions):
-                node.ip(*f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp".split())
-            for nodeid in order:
-                run.up(nodeid)
-            run.cluster.wait_log(1, "it is answered in the clear")
-
-
 def mixed_patience(args):
     """The release takes `auto` for the short patience, and patient nodes must go along."""
     kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
@@ -357,7 +338,6 @@ def main():
          lambda a: mixed_patience(release.beside(a, release.NEWEST))),
         *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
-          ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
           ("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
         *[(f"0.5.0: {cls.name}, {name}",
            lambda a, c=cls, k=keys: long_messages(release.beside(a, "0.5.0"), c, *k))

@@ -33,16 +33,16 @@ struct cn_dpdk_stats {
 };
 
 /* Counters of the thread that drives its device, and of its link: name, help */
-#define CN_DPDK_POLLS(X)                                                                 \
-	X(polls, "receive bursts asked for")                                             \
-	X(polls_busy, "receive polls that returned packets")                             \
-	X(polls_late, "polls 100 us or more after the last one, without a sleep")        \
-	X(sleeps, "sleeps on the receive interrupt")                                     \
-	X(rx_slow_path, "AF_XDP: packets that came through the kernel, as ARP does")     \
-	X(tx_slow_path, "AF_XDP: packets that left through the kernel, as bursts do")    \
-	X(rx_bypass, "AF_XDP: packets that came past the kernel")                        \
-	X(tx_bypass, "AF_XDP: packets that left past the kernel")                        \
-	X(rx_clear, "AF_XDP: packets in the clear from a node that uses IPsec, dropped") \
+#define CN_DPDK_POLLS(X)                                                                  \
+	X(polls, "receive bursts asked for")                                              \
+	X(polls_busy, "receive polls that returned packets")                              \
+	X(polls_late, "polls 100 us or more after the last one, without a sleep")         \
+	X(sleeps, "sleeps on the receive interrupt")                                      \
+	X(rx_slow_path, "AF_XDP: packets that came through the kernel, as ARP does")      \
+	X(tx_slow_path, "AF_XDP: packets that left through the kernel, as bursts do")     \
+	X(rx_bypass, "AF_XDP: packets that came past the kernel")                         \
+	X(tx_bypass, "AF_XDP: packets that left past the kernel")                         \
+	X(rx_clear, "AF_XDP: packets in the clear that an IPsec policy forbids, dropped") \
 	X(link_repeats, "tokens repeated on another link")
 
 /* State of a port: name, help */

@@ -12,7 +12,7 @@ import time
 import harness  # noqa: F401
 import netns
 import vsrun
-from checks import expect
+from checks import expect, expect_safe
 from dpdk_ring import GROUP, MULTICAST, counter
 from network_faults import PATIENT, begin, end, go_on
 from xdp_hosts import HERE, bypasses, exchange, ip, link, pair, says, xdp
@@ -185,6 +185,23 @@ def ipsec(args):
         bypasses(run)
 
 
+def ipsec_beside_clear_peer(args, direction):
+    """Only node 1 has a policy. It neither answers node 2 in the clear, nor listens to it so."""
+    def arrived():
+        figures = run.figures(1)
+        return figures["transport.rx_frames"] + figures["dpdk.0.rx_clear"]
+
+    with pair(args, xdp(args)) as run:
+        ip(run, 1, f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp")
+        run.up(1)
+        run.cluster.wait_log(1, "an IPsec policy covers it")
+        run.cluster.start(2)
+        vsrun.wait_for(lambda: arrived() > 30, 60, "node 2 is mute")
+        listener = 2 if direction == "out" else 1
+        expect_safe(run.fresh_figures(listener)["transport.rx_frames"] == 0,
+                    f"node {listener} has received packets in the clear")
+
+
 def ipsec_beside_multicast(args):
     """The policies cover only unicast. Multicasts pass in the clear, also on a queue without an
     AF_XDP socket, and are no reason to answer in the clear."""
@@ -260,6 +277,9 @@ PARTS = [("batches of GRO", gro_batches),
          ("another interface", another_interface),
          ("a closed firewall", closed_firewall),
          ("IPsec", ipsec),
+         *((f"IPsec beside a clear peer, {direction}",
+            lambda args, d=direction: ipsec_beside_clear_peer(args, d))
+           for direction in ("out", "in")),
          ("IPsec beside multicast", ipsec_beside_multicast),
          ("the interface changes", interface_changes),
          ("the token follows its burst", order),

@@ -62,40 +62,21 @@ static void choose__another_interface__follows_the_peer(void **state)
 	assert_int_equal(way(&p, 2 * START), CN_XDP_WAY_BOTH);
 }
 
-static void choose__ipsec__clear_only_in_answer_and_never_again(void **state)
+static void choose__ipsec__never_in_the_clear(void **state)
 {
-	struct cn_xdp_path p = {.route = {.kind = CN_XDP_ROUTE_IPSEC, .is_ipsec_inbound = true}};
-
 	(void)state;
-	assert_int_equal(way(&p, START), CN_XDP_WAY_KERNEL_ONLY);
-	assert_true(cn_xdp_paths_heard(&p, false, START - CN_XDP_PATHS_PROBE));
-	assert_int_equal(way(&p, START), CN_XDP_WAY_KERNEL_ONLY);
-	assert_true(cn_xdp_paths_heard(&p, false, START));
-	assert_int_equal(way(&p, START), CN_XDP_WAY_BOTH);
-	assert_int_equal(way(&p, START + CN_XDP_PATHS_SILENCE), CN_XDP_WAY_KERNEL_ONLY);
-	assert_true(cn_xdp_paths_heard(&p, true, 2 * START));
-	assert_false(cn_xdp_paths_heard(&p, false, 3 * START));
-	assert_int_equal(way(&p, 3 * START), CN_XDP_WAY_KERNEL_ONLY);
-	p.route = (struct cn_xdp_route){.kind = CN_XDP_ROUTE_PLAIN};
-	assert_true(cn_xdp_paths_heard(&p, false, 3 * START));
-}
+	for (int is_inbound = 0; is_inbound < 2; is_inbound++) {
+		struct cn_xdp_path p = {
+			.route = {.kind = CN_XDP_ROUTE_IPSEC, .is_ipsec_inbound = is_inbound}};
 
-static void choose__ipsec_outbound_only__a_copy_in_the_udp_socket_proves_nothing(void **state)
-{
-	struct cn_xdp_path p = {.route.kind = CN_XDP_ROUTE_IPSEC};
-	cn_ns now = START;
-
-	(void)state;
-	for (int udp_is_first = 0; udp_is_first < 2; udp_is_first++) {
-		now += 2 * CN_XDP_PATHS_PROBE;
-		assert_true(cn_xdp_paths_heard(&p, udp_is_first, now));
-		assert_true(cn_xdp_paths_heard(&p, !udp_is_first, now + 1));
+		for (cn_ns now = START; now < 2 * START; now += CN_XDP_PATHS_PROBE) {
+			assert_int_equal(cn_xdp_paths_heard(&p, false, now), !is_inbound);
+			assert_int_equal(way(&p, now), CN_XDP_WAY_KERNEL_ONLY);
+		}
+		assert_true(cn_xdp_paths_heard(&p, true, 2 * START));
+		p.route = (struct cn_xdp_route){.kind = CN_XDP_ROUTE_PLAIN};
+		assert_true(cn_xdp_paths_heard(&p, false, 2 * START));
 	}
-	assert_int_equal(way(&p, now + 1), CN_XDP_WAY_BOTH);
-	/* The peer has been upgraded. */
-	now += 2 * CN_XDP_PATHS_PROBE;
-	assert_true(cn_xdp_paths_heard(&p, true, now));
-	assert_int_equal(way(&p, now), CN_XDP_WAY_KERNEL_ONLY);
 }
 
 int main(void)
@@ -104,9 +85,7 @@ int main(void)
 		cmocka_unit_test(get__addresses_with_one_hash__apart_until_full),
 		cmocka_unit_test(choose__dead_neighbour__waits_in_the_kernel_only_at_first),
 		cmocka_unit_test(choose__another_interface__follows_the_peer),
-		cmocka_unit_test(choose__ipsec__clear_only_in_answer_and_never_again),
-		cmocka_unit_test(
-			choose__ipsec_outbound_only__a_copy_in_the_udp_socket_proves_nothing),
+		cmocka_unit_test(choose__ipsec__never_in_the_clear),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

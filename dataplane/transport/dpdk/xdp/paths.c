@@ -61,27 +61,12 @@ static bool is_recent(cn_ns at, cn_ns now)
 	return at != 0 && now < at + CN_XDP_PATHS_SILENCE;
 }
 
-/**
- * This node never begins in the clear. One datagram is no evidence: in tunnel mode the packet
- * socket sees a decrypted one just before the UDP socket does.
- *
- * Without an inbound policy, the UDP socket also gets the clear datagrams that AF_XDP has not
- * taken. Then only one that did not show on the card as well has come by IPsec.
- */
-static bool sends_only_clear(const struct cn_xdp_path *p, cn_ns now)
-{
-	return !p->has_ipsec && is_recent(p->card_at, now) &&
-	       p->card_at >= p->card_since + CN_XDP_PATHS_PROBE &&
-	       p->kernel_at < p->card_at + CN_XDP_PATHS_PROBE;
-}
-
 enum cn_xdp_way cn_xdp_paths_choose(struct cn_xdp_path *p, uint8_t *mac, cn_ns now)
 {
 	struct cn_xdp_route route = cn_xdp_paths_route(p);
 	bool has_mac = memcmp(mac, (uint8_t[sizeof route.mac]){0}, sizeof route.mac) != 0;
 
 	__atomic_store_n(&p->is_used, true, __ATOMIC_RELAXED);
-	p->has_ipsec = p->has_ipsec && route.is_ipsec_inbound;
 	switch ((enum cn_xdp_route_kind)route.kind) {
 	case CN_XDP_ROUTE_PLAIN:
 		memcpy(mac, route.mac, sizeof route.mac);
@@ -101,8 +86,6 @@ enum cn_xdp_way cn_xdp_paths_choose(struct cn_xdp_path *p, uint8_t *mac, cn_ns n
 		return is_recent(p->kernel_at, p->card_at) ? CN_XDP_WAY_KERNEL
 							   : card_with_probes(p, now);
 	case CN_XDP_ROUTE_IPSEC:
-		return has_mac && sends_only_clear(p, now) ? card_with_probes(p, now)
-							   : CN_XDP_WAY_KERNEL_ONLY;
 	case CN_XDP_ROUTE_UNKNOWN:
 	default:
 		return CN_XDP_WAY_KERNEL_ONLY;
@@ -111,8 +94,6 @@ enum cn_xdp_way cn_xdp_paths_choose(struct cn_xdp_path *p, uint8_t *mac, cn_ns n
 
 bool cn_xdp_paths_heard(struct cn_xdp_path *p, bool through_kernel, cn_ns now)
 {
-	p->has_ipsec = (p->has_ipsec || through_kernel) && cn_xdp_paths_route(p).is_ipsec_inbound;
 	*(through_kernel ? &p->kernel_at : &p->card_at) = now;
-	p->card_since = p->card_since != 0 ? p->card_since : p->card_at;
-	return through_kernel || !p->has_ipsec;
+	return through_kernel || !cn_xdp_paths_route(p).is_ipsec_inbound;
 }

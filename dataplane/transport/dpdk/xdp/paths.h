@@ -5,9 +5,9 @@
  * writes their routes. Pure.
  *
  * A peer may hear only what comes on its card: release 0.4.0 reads no UDP socket, and a firewall
- * may be closed. So where the kernel would take another interface or IPsec, datagrams stay on the
- * card, with a copy through the kernel now and then, until the peer is heard through the kernel
- * too.
+ * may be closed. So where the kernel would take another interface, datagrams stay on the card, with
+ * a copy through the kernel now and then, until the peer is heard through the kernel too. Under an
+ * IPsec policy they never do: whoever forged the peer's address could read the answers.
  */
 #ifndef CN_XDP_PATHS_H
 #define CN_XDP_PATHS_H
@@ -38,9 +38,7 @@ struct cn_xdp_path {
 	struct cn_xdp_route route; /**< the helper's; atomic */
 	bool is_used;              /**< since the helper has cleared this; atomic */
 	/* The owner's: */
-	bool has_ipsec;   /**< the peer has been heard under an inbound policy */
 	cn_ns card_at;    /**< last heard on the port's interface; 0: never */
-	cn_ns card_since; /**< first heard there */
 	cn_ns kernel_at;  /**< last heard through the UDP socket; 0: never */
 	cn_ns probe_at;   /**< next copy */
 	cn_ns wait_until; /**< for the next hop; 0: the wait has not begun */

@@ -68,11 +68,12 @@ struct cn_xdp_route cn_xdp_route_find(
 	const struct cn_dpdk_port_conf *port = from->port;
 	uint8_t prefix_len = port->prefix_len != 0 ? port->prefix_len : from->interface->prefix_len;
 	struct cn_rtnetlink_route route = {.if_index = link->index};
+	bool is_inbound = !is_group(to) && needs_ipsec(from->policies, to, true);
 	int rc = 0;
 
-	if (needs_ipsec(from->policies, to, false)) {
-		return (struct cn_xdp_route){.kind = CN_XDP_ROUTE_IPSEC,
-			.is_ipsec_inbound = needs_ipsec(from->policies, to, true)};
+	if (is_inbound || needs_ipsec(from->policies, to, false)) {
+		return (struct cn_xdp_route){
+			.kind = CN_XDP_ROUTE_IPSEC, .is_ipsec_inbound = is_inbound};
 	}
 	if (!is_group(to) && !cn_socket_is_link_local(to)) {
 		if (port->gateway.family != CN_FAMILY_NONE &&
@@ -110,8 +111,8 @@ bool cn_xdp_route_explain(
 		[CN_XDP_ROUTE_ELSEWHERE] =
 			"is reached through the kernel: its route leaves by another interface",
 		[CN_XDP_ROUTE_IPSEC] = "is reached through the kernel: an IPsec policy covers it. "
-				       "While that node sends only in the clear, as release 0.4.0 "
-				       "does, it is answered in the clear"};
+				       "A node with a card of its own has no IPsec, and needs an "
+				       "exception in that policy"};
 	char address[INET6_ADDRSTRLEN];
 
 	if (texts[route.kind] == NULL) {

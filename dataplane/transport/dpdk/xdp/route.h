@@ -23,7 +23,7 @@ enum cn_xdp_route_kind {
 struct cn_xdp_route {
 	_Alignas(uint64_t) uint8_t kind; /**< enum cn_xdp_route_kind */
 	uint8_t mac[6];                  /**< of the next hop, if the route is plain */
-	bool is_ipsec_inbound;           /**< with IPSEC: a policy covers the way back too */
+	bool is_ipsec_inbound;           /**< with IPSEC: a policy covers the way back */
 };
 
 /** What all routes of a port depend on. */

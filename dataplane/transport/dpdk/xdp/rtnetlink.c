@@ -233,14 +233,14 @@ static bool selects(const struct xfrm_selector *s, const struct cn_addr *local, 
 		       is_inbound ? s->prefixlen_d : s->prefixlen_s);
 }
 
-/** An optional tunnel counts as demanded: its decrypted packets look like clear ones. */
+/** An optional template admits clear packets, but still transforms those that leave. */
 static bool demands_transform(struct span templates, bool is_inbound)
 {
 	struct xfrm_user_tmpl t;
 
 	for (size_t at = 0; at + sizeof t <= templates.len; at += sizeof t) {
 		memcpy(&t, templates.data + at, sizeof t);
-		if (!is_inbound || !t.optional || t.mode != XFRM_MODE_TRANSPORT) {
+		if (!is_inbound || !t.optional) {
 			return true;
 		}
 	}

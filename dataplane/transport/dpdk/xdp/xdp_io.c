@@ -49,12 +49,13 @@ static bool is_admitted(struct cn_xdp *x, const struct rte_mbuf *m, bool through
 	}
 	/* Multicasts have a route of their own, which the peer's policy seldom covers. */
 	group = cn_xdp_paths_find(&x->paths, h.family, h.dst);
-	if (group != NULL && cn_xdp_paths_route(group).kind != CN_XDP_ROUTE_IPSEC &&
+	if ((group == NULL || cn_xdp_paths_route(group).kind != CN_XDP_ROUTE_IPSEC) &&
 		cn_netwire_addr_equal(h.family, h.dst, x->udp_conf.self.group.bytes)) {
 		return true;
 	}
 	/* A fragment may be any traffic of the host, so it says nothing of the ring. */
-	return h.is_fragment ? !p->has_ipsec : cn_xdp_paths_heard(p, through_kernel, x->now);
+	return h.is_fragment ? !cn_xdp_paths_route(p).is_ipsec_inbound
+			     : cn_xdp_paths_heard(p, through_kernel, x->now);
 }
 
 /** @return how many of m[n] are left */

@@ -87,8 +87,7 @@ bool cn_init_conf_encrypts(const struct cn_init_conf *c)
 
 bool cn_init_conf_uses_gcm(const struct cn_init_conf *c)
 {
-	return cn_init_conf_encrypts(c) &&
-	       (c->profile == CN_INIT_LATENCY || cn_init_conf_takes_card(c));
+	return cn_init_conf_encrypts(c) && c->profile == CN_INIT_LATENCY;
 }
 
 static bool check_word(const char *what, const char *word, const char *allowed)

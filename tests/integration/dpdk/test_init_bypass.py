@@ -24,8 +24,7 @@ def dpdk(args):
     need(args, "dpdk")
     kind = netns.CoronetDpdk.of_build(args.build)
     argv = ["--transport", "dpdk", "--device", kind.device]
-    ring(args, [*argv, *ONE_LINK[:2]], ["form: knet", "crypto_cipher: aes256", "crypto_gcm: yes"],
-         kind)
+    ring(args, [*argv, *ONE_LINK[:2]], ["form: knet", "crypto_cipher: aes256"], kind)
     ring(args, [*argv, "--no-encryption", *ONE_LINK[:2]], ["form: udpu", "not encrypted"], kind)
     text, _ = Folder(args).written(*argv, "--device", "0000:3b:00.1", *TWO_LINKS)
     expect("linknumber: 1\n\t\tdevice: 0000:3b:00.1\n" in text, text)
@@ -47,7 +46,7 @@ def frames(args):
                 (shared, "", "note .*`dpdk.port.mtu: 9000` and `totem.netmtu: 8972`.*"),
                 ([*shared, "--mtu", "9000"], "", "")):
             text, _ = Folder(args).written(*argv, *ONE_LINK)
-            expect(("crypto_gcm" in text) == (kind.device in argv), text)
+            expect("crypto_gcm" not in text, text)
             c.set_conf(1, text.replace(lacks, ""))
             said = c.run(1, [f"{args.build}/apps/coronet/coronet", "doctor", "-n", "1",
                              c.nodes[1].conf], check=False).stdout

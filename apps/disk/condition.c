@@ -38,8 +38,9 @@ static const char *own_cause(void)
 		return " The nodes are agreeing on the disk's size. Give all the same size=.";
 	}
 	if (cn_nbd_server.is_ready && lacks_upgrade()) {
-		return " exclusive=true needs an upgraded disk. Start all its nodes, in a release "
-		       "after 0.3.0.";
+		return " The disk has no fence before its upgrade. Start all its nodes in a "
+		       "release "
+		       "after 0.3.0, or write exclusive=false.";
 	}
 	return cn_volume_is_nearly_full() ? " The file system is nearly full, so writes to holes "
 					    "fail. Free some space."

@@ -60,7 +60,8 @@ static bool await_poll(const struct request *request)
 static int refuse_superseded(void)
 {
 	nbdkit_error("a write is refused, since a later client has the disk; connect again to take "
-		     "it back");
+		     "it back. If several connections are meant to write at once, write "
+		     "exclusive=false on all nodes");
 	return -EPERM;
 }
 
@@ -87,6 +88,17 @@ static uint64_t run_len(
 	return other != NULL ? (uint64_t)(other - marks) : piece->len;
 }
 
+/**
+ * A snapshot does not tell who has written what. If one has replaced records since the write began,
+ * and a client has connected meanwhile, the write's rest could undo that client's bytes. On an
+ * exclusive disk the log drops such a rest.
+ */
+static bool has_lost_order(const struct cn_open_write *write)
+{
+	return !cn_settings.exclusive && write->end != write->offset && write->began != 0 &&
+	       write->began < cn_disk_min(cn_copy.restored_at, cn_copy.applied.state.fence);
+}
+
 static int submit(
 	struct request *request, struct cn_record record, struct cn_submission *submission)
 {
@@ -100,6 +112,11 @@ static int submit(
 		/* If another server's client takes the disk after this check, its fence shows. */
 		if (takes_disk && cn_copy.exclusive_since > client->opened) {
 			return refuse_superseded();
+		}
+		if (has_lost_order(write)) {
+			nbdkit_error("a write fails halfway, since this node was filled again "
+				     "meanwhile, and the rest could undo a later client's data");
+			return -EIO;
 		}
 		if (write->is_overwritten != NULL) {
 			record.len = end - record.offset;
@@ -216,7 +233,9 @@ static int admit(struct request *request, bool writes)
 		} else if (writes && client->is_stale) {
 			nbdkit_error(
 				"a write is refused, since another client has overwritten what "
-				"this one had read; that one is barred now, so connect again");
+				"this one had read; that one is barred now, so connect again. If "
+				"both "
+				"are meant to write, write exclusive=false on all nodes");
 			return -EPERM;
 		} else {
 			break;
@@ -282,8 +301,9 @@ static int greet(struct cn_connection *client)
 		return -EIO;
 	}
 	if (is_exclusive && rc == 0 && client->opened == 0) {
-		nbdkit_error("exclusive=true needs an upgraded disk; start all its nodes, in a "
-			     "release after 0.3.0");
+		nbdkit_error(
+			"a client is refused, since the disk has no fence before its upgrade; "
+			"start all its nodes in a release after 0.3.0, or write exclusive=false");
 		return -EPERM;
 	}
 	return request.is_optional ? 0 : rc;

@@ -42,7 +42,7 @@ void cn_connection_close(struct cn_connection *client);
 /**
  * Commits a WRITE or an ALLOCATE of any length. The first one takes an exclusive disk.
  *
- * @return -EPERM: a later client has the disk; -ENOSPC
+ * @return -EPERM: a later client has the disk; -ENOSPC; -EIO: a refill has interrupted it
  * @role any
  */
 int cn_connection_write(struct cn_connection *client, struct cn_record range);

@@ -433,6 +433,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 void cn_copy_restored(uint64_t index)
 {
 	cn_copy.applied.index = index;
+	cn_copy.restored_at = index;
 	cn_copy.exclusive_since =
 		cn_copy.applied.state.is_exclusive ? cn_copy.applied.state.first_client : 0;
 	cn_staleness_note_write(index, 0, 0, cn_copy_size());

@@ -17,6 +17,7 @@ extern struct cn_copy {
 	/** CN_VOLUME_CHECKPOINTED from the first record on, unless the volume is suspect. */
 	enum cn_volume_origin origin;
 	uint64_t n_restores;
+	uint64_t restored_at; /**< the index of the last snapshot that was restored; or 0 */
 	/** When the last client to take the disk exclusively had connected, at the latest. */
 	uint64_t exclusive_since;
 	/**

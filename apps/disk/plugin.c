@@ -22,18 +22,34 @@ static int to_nbdkit(int rc)
 	return rc < 0 ? -1 : 0;
 }
 
+/** A mistyped name must not open the live disk: a backup of that would not be consistent. */
+static bool is_export(const char *name)
+{
+	if (name[0] == '\0' || strcmp(name, READ_ONLY_EXPORT) == 0 ||
+		strcmp(name, SNAPSHOT_EXPORT) == 0) {
+		return true;
+	}
+	nbdkit_error("a client is refused, since there is no export `%.64s`; give no name for the "
+		     "disk itself, or `" READ_ONLY_EXPORT "` or `" SNAPSHOT_EXPORT "`",
+		name);
+	return false;
+}
+
 static void *disk_open(int readonly)
 {
-	struct cn_connection *client = calloc(1, sizeof *client);
 	const char *name = nbdkit_export_name();
+	struct cn_connection *client;
 
+	if (name == NULL || !is_export(name)) {
+		return NULL;
+	}
+	client = calloc(1, sizeof *client);
 	if (client == NULL) {
 		nbdkit_error("no memory for a client");
 		return NULL;
 	}
-	client->is_frozen = name != NULL && strcmp(name, SNAPSHOT_EXPORT) == 0;
-	client->is_read_only = readonly || client->is_frozen ||
-			       (name != NULL && strcmp(name, READ_ONLY_EXPORT) == 0);
+	client->is_frozen = strcmp(name, SNAPSHOT_EXPORT) == 0;
+	client->is_read_only = readonly || client->is_frozen || strcmp(name, READ_ONLY_EXPORT) == 0;
 	if (cn_connection_open(client) != 0) {
 		free(client);
 		return NULL;
@@ -136,7 +152,7 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 		"device=PATH     a block device for the volume, in the place of a file in dir\n"
 		"group=NAME      tells the disks of a cluster apart (disk)\n"
 		"replicas=N      with how many nodes the disk begins (3)\n"
-		"exclusive=true  only the latest client that has written may write\n"
+		"exclusive=false several connections may write at once, and none is barred\n"
 		"grow=true       a larger size= enlarges the disk on all nodes\n"
 		"upgrade=false   keep the log readable for the plugin of 0.3.0",
 	.config = cn_settings_parse,

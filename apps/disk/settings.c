@@ -9,7 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-struct cn_settings cn_settings = {.group = "disk", .replicas = 3, .upgrade = true};
+struct cn_settings cn_settings = {
+	.group = "disk", .replicas = 3, .exclusive = true, .upgrade = true};
 
 static int parse_flag(const char *value, bool *ret)
 {
@@ -62,7 +63,9 @@ int cn_settings_check(void)
 		return -1;
 	}
 	if (!cn_settings.upgrade && (cn_settings.exclusive || cn_settings.grow)) {
-		nbdkit_error("exclusive= and grow= do not work with upgrade=false");
+		nbdkit_error(
+			"a disk with upgrade=false can neither fence a client nor grow; remove "
+			"upgrade=false, or write exclusive=false and no grow=true");
 		return -1;
 	}
 	(void)snprintf(cn_settings.replica_dir, sizeof cn_settings.replica_dir, "%s/replica",

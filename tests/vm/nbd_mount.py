@@ -31,8 +31,7 @@ def main() -> None:
         site.start_daemons()
         for node in manual.NODES:
             site.shell(node, "mkdir -p /run/lock")
-            site.shell(node, "echo 'OPTIONS=\"size=256M exclusive=true\"' >"
-                       + site.unit["EnvironmentFile"])
+            site.shell(node, "echo 'OPTIONS=\"size=256M\"' >" + site.unit["EnvironmentFile"])
             site.start_unit(node)
         site.follow("Mounting the disk")
         site.shell(3, "echo again >> /mnt/greeting; sync -f /mnt")

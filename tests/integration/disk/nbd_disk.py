@@ -30,6 +30,7 @@ class Disk:
         self.size, self.folder, self.servers = size, folder or self.cluster.dir, {}
         # By node: another plugin, more parameters, and a command that runs nbdkit.
         self.plugins, self.parameters, self.prefixes = {}, {}, {}
+        self.has_several_writers = False
 
     def __enter__(self):
         return self
@@ -52,9 +53,12 @@ class Disk:
         return f"nbd+unix:///{export}?socket={self.socket(node)}"
 
     def command(self, node, size=None):
-        return [*self.prefixes.get(node, ()), "nbdkit", "-f", "-U", self.socket(node),
-                self.plugins.get(node, self.plugin), f"dir={self.dir(node)}",
-                f"size={size or self.size}", *self.parameters.get(node, ())]
+        plugin = self.plugins.get(node, self.plugin)
+        # The plugins of the releases allow several writers by default.
+        writers = ["exclusive=false"] * (self.has_several_writers and plugin == self.plugin)
+        return [*self.prefixes.get(node, ()), "nbdkit", "-f", "-U", self.socket(node), plugin,
+                f"dir={self.dir(node)}", f"size={size or self.size}", *writers,
+                *self.parameters.get(node, ())]
 
     def errors(self, node):
         """What the node's servers have written to standard error."""
@@ -108,10 +112,17 @@ def loop_device(path, size, block_size=512, which="--find"):
         subprocess.run(["losetup", "--detach", name], check=True)
 
 
+def several_writers(function):
+    """Marks a part whose disk has exclusive=false."""
+    function.has_several_writers = True
+    return function
+
+
 def part(function, size, start=NODES, **cluster):
     """Makes function(disk, args) a part for vsrun.parts(), with servers on the nodes `start`."""
     def run(args):
         with Disk(args.build, size, **cluster) as disk:
+            disk.has_several_writers = hasattr(function, "has_several_writers")
             disk.start(*start)
             try:
                 return function(disk, args)

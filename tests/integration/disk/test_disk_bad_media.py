@@ -14,7 +14,8 @@ import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal, expect_safe
 from media import Media, Model
-from nbd_disk import NODES, connect, everywhere, expect_end, loop_device, part
+from nbd_disk import NODES, connect, everywhere, expect_end, loop_device, part, several_writers
+from volumes import Volumes
 
 MIB, PAGE = 1 << 20, 4096
 SIZE = 64 * MIB
@@ -135,6 +136,7 @@ def requests_pass_a_long_trim(disk, args):
     all_have(disk, b"passed" + content[6:MIB] + bytes(SIZE - MIB))
 
 
+@several_writers
 def a_long_write_spares_a_later_one(disk, args):
     """It succeeds, and leaves out exactly what a later client has changed: the end of a part, whole
     parts, and bytes within one. That client is on another node, or had connected to the same."""
@@ -155,6 +157,7 @@ def a_long_write_spares_a_later_one(disk, args):
         all_have(disk, content)
 
 
+@several_writers
 def a_frozen_write_spares_a_later_one(disk, args):
     """Its node finds the fence and the successor's write at once when it goes on."""
     model, client, content = start(disk, args)
@@ -173,8 +176,30 @@ def a_frozen_write_spares_a_later_one(disk, args):
     all_have(disk, content)
 
 
+@several_writers
+def a_refilled_node_spares_a_later_write(disk, args):
+    """Its node is cut off, and returns by a snapshot, which does not tell who has written what."""
+    model, client, _ = start(disk, args)
+    end, successor, volumes = 32 * MIB, connect(disk, 2), Volumes(disk)
+    model.set("mb_per_s", 1)
+    client.send(nbd.WRITE, data=b"h" * end)
+    vsrun.wait_for(lambda: successor.read(0, 16) == b"h" * 16, 60, "it does not begin")
+    disk.cluster.partition([1], [2, 3])
+    model.set("mb_per_s", None)
+    successor.write(end - 5, b"later")
+    cut_off = disk.servers.pop(1)
+    volumes.trim_logs(max(volumes.segments(1)))
+    disk.servers[1] = cut_off
+    disk.cluster.heal()
+    error = client.error()
+    everywhere(disk, end - 5, b"later")
+    expect_equal("the long write's error", error, errno.EIO)
+    client.write(0, b"the next write")
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
         both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
         the_name_leads_to_another_device, requests_pass_a_long_trim,
-        a_long_write_spares_a_later_one, a_frozen_write_spares_a_later_one)])
+        a_long_write_spares_a_later_one, a_frozen_write_spares_a_later_one,
+        a_refilled_node_spares_a_later_write)])

@@ -18,7 +18,7 @@ import harness
 import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal, expect_safe
-from nbd_disk import NODES, connect, everywhere, expect_end, part, start_on
+from nbd_disk import NODES, connect, everywhere, expect_end, part, several_writers, start_on
 
 MIB = 1 << 20
 SIZE = 64 * MIB
@@ -55,6 +55,7 @@ def a_dead_write_is_dropped(disk, args):
         everywhere(disk, 0, b"new %2d" % i)
 
 
+@several_writers
 def only_a_waiting_client_passes_a_fence(disk, _args):
     """Node 1 keeps running, and sends both writes again after the merge."""
     waiting = connect(disk, 1)
@@ -73,7 +74,7 @@ def only_a_waiting_client_passes_a_fence(disk, _args):
 
 
 def only_the_latest_client_writes(disk, _args):
-    disk.parameters = {1: ["exclusive=true"], 2: ["exclusive=true"]}
+    disk.parameters[3] = ["exclusive=false"]
     disk.start(*NODES)
     first = cut_off_with_open_write(disk, b"late")
     latest = connect(disk, 2)
@@ -91,7 +92,7 @@ def only_the_latest_client_writes(disk, _args):
 
 def looking_takes_nothing_away(disk, _args):
     """Node 3 is not exclusive itself."""
-    disk.parameters = {1: ["exclusive=true"], 2: ["exclusive=true"]}
+    disk.parameters[3] = ["exclusive=false"]
     disk.start(*NODES)
     idle, writer = connect(disk, 2), connect(disk, 1)
     for node in NODES:
@@ -108,7 +109,6 @@ def looking_takes_nothing_away(disk, _args):
 
 
 def a_stale_reader_may_not_write(disk, _args):
-    disk.parameters = dict.fromkeys(NODES, ["exclusive=true"])
     disk.start(*NODES)
     first, second = connect(disk, 1), connect(disk, 2)
     second.expect(0, b"\0")
@@ -146,6 +146,7 @@ def writing(disk, *nodes):
         everywhere(disk, node * MIB, job.result())
 
 
+@several_writers
 def two_writers_beside_new_clients(disk, _args):
     with writing(disk, 1, 2):
         for i in range(30):
@@ -318,6 +319,7 @@ def logged_size(disk, node):
     return int.from_bytes(pathlib.Path(disk.dir(node), "index").read_bytes()[8:16], "little")
 
 
+@several_writers
 def upgraded_node_by_node(disk, args):
     """Node 3 is away while all that run are new, and must still be able to return as it was."""
     old = old_plugin(disk, args)
@@ -360,6 +362,7 @@ def an_adopted_image_without_an_index(disk, args):
     expect_safe(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
 
 
+@several_writers
 def an_old_node_with_another_size(disk, args):
     disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
     disk.start(*NODES)
@@ -373,6 +376,7 @@ def an_old_node_with_another_size(disk, args):
     vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
 
 
+@several_writers
 def clipped_volumes_fill_the_odd_node(disk, args):
     """The upgrade waits for node 3, which needs a snapshot of a volume that it has overrun."""
     disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]

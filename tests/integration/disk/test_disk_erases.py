@@ -14,7 +14,7 @@ import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal, expect_safe
 from media import MIB, Media, Model
-from nbd_disk import NODES, connect, everywhere, part
+from nbd_disk import NODES, connect, everywhere, part, several_writers
 
 SIZE, GIB = 32 * MIB, 1 << 30
 TOTEM = {"token": 3000, "token_coefficient": 0}
@@ -63,7 +63,6 @@ def hung_zeros_spare_their_successor(disk, args):
 
 def the_successor_has_an_exclusive_disk(disk, args):
     """It reads while the trim is open, and writes when that has ended."""
-    disk.parameters = dict.fromkeys(NODES, ["exclusive=true"])
     model = Model(disk, args.build)
     hung = fill(disk)
     begin_slow_erase(disk, model, hung)
@@ -75,6 +74,7 @@ def the_successor_has_an_exclusive_disk(disk, args):
     everywhere(disk, 0, b"taken".ljust(SIZE, b"\0"))
 
 
+@several_writers
 def a_second_erase_holds_up_nobody(disk, args):
     """The successor sends the trim again. A write in the range's last MiB ends before either."""
     model = Model(disk, args.build)
@@ -171,6 +171,7 @@ def holes_cost_a_backup_no_erases(disk, args):
     everywhere(disk, 0, bytes(SIZE))
 
 
+@several_writers
 def writes_pass_a_slow_save(disk, args):
     """Node 2 needs a second to save each MiB of the trim. The written block is saved already."""
     model = Model(disk, args.build)

@@ -72,7 +72,6 @@ def a_barred_node_gives_the_export_up(disk, args):
         return disk.cluster.run(2, [f"{probes.tools}/coronet", "replica", "check", "--timeout=60",
                                     "disk"], check=False).returncode
 
-    disk.parameters[1] = ["exclusive=true"]
     with Probes(disk, args) as probes:
         probes.expect_agent("monitor", 0, "")
         with disk.file(1, "volume").open("r+b") as f:

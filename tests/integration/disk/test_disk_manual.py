@@ -211,8 +211,7 @@ def restart_behind_the_export(args):
     with Site(args, (*NODES, 4)) as site:
         site.start_daemons()
         for node in NODES:
-            site.shell(node, "echo 'OPTIONS=\"size=1G exclusive=true\"' >"
-                       + site.unit["EnvironmentFile"])
+            site.shell(node, "echo 'OPTIONS=\"size=1G\"' >" + site.unit["EnvironmentFile"])
             site.start_unit(node)
         expect_equal("a start without the address", agent("start"), 1)
         site.shell(1, f"ip addr add {ADDRESS}/24 dev eth0")

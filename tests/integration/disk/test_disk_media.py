@@ -107,21 +107,20 @@ def random_requests(disk, args, media):
     """Each round begins with pages that are cached and clean, and ends behind the cache."""
     rng = random.Random(args.seed)
     disk.start(*NODES)
-    clients = [connect(disk, node) for node in NODES]
-    content = bytearray(SIZE)
+    readers, content = [connect(disk, node) for node in NODES], bytearray(SIZE)
     for turn in range(40 if args.full else 4):
         if turn % 2 == 0:
             content[:] = rng.randbytes(SIZE)
-            clients[0].write(0, content)
+            connect(disk, 1).write(0, content)
             everywhere(disk, 0, content)
             media.sync()
         for _ in range(25):
-            client, (offset, length) = rng.choice(clients), random_range(rng)
+            client, (offset, length) = connect(disk, rng.choice(NODES)), random_range(rng)
             command, flags = rng.choice(CHANGES)
             data = rng.randbytes(length) if command == nbd.WRITE else b""
             client.request(command, offset, length=length, data=data, flags=flags)
             content[offset:offset + length] = data or bytes(length)
-            rng.choice(clients).expect(offset, content[offset:offset + length])
+            rng.choice(readers).expect(offset, content[offset:offset + length])
         everywhere(disk, 0, content)
         media.drop_caches()
         everywhere(disk, 0, content)

@@ -3,6 +3,7 @@
 """The replicated disk's files and devices pass between today's plugin and those of the releases,
 in both directions, and none is refilled. test_disk_edges.py has the plugin of 0.3.0."""
 
+import errno
 import glob
 import os
 import subprocess
@@ -79,6 +80,24 @@ def three_releases_share_erases(disk, args):
             everywhere(disk, 0, content + b"x" * 512)
 
 
+def upgraded_from_0_9_0(disk, args):
+    """A client with two connections writes through a node of 0.9.0 while another node is upgraded.
+    A client of the upgraded node then bars it."""
+    disk.plugins = dict.fromkeys(NODES, plugin_of("f5a253e8", disk, args))
+    disk.start(*NODES)
+    for node in NODES:
+        earlier = [connect(disk, node % 3 + 1) for _ in range(1 if node == 3 else 2)]
+        for step in disk.kill_servers, disk.plugins.pop, disk.start:
+            step(node)
+            for client in earlier:
+                client.write(node * MIB, b"meanwhile")
+        connect(disk, node).write(0, b"node %d" % node)
+        for client in earlier:
+            client.write(0, b"barred", errno.EPERM)
+        everywhere(disk, 0, b"node %d" % node)
+        everywhere(disk, node * MIB, b"meanwhile")
+
+
 def release_0_8_0(disk, args):
     there_and_back(disk, args, "9c7b3f45", [2])
 
@@ -101,7 +120,7 @@ def release_0_4_0(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    releases = [release_0_8_0, release_0_5_0,
+    releases = [upgraded_from_0_9_0, release_0_8_0, release_0_5_0,
                 *[release_0_7_0, release_0_6_0, release_0_4_0,
                   three_releases_share_erases] * args.full]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])

@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Without any parameter, the replicated disk bars a client that has a successor, and refuses an
+export that it does not have. Real clients need no option for that."""
+
+import errno
+import os
+import pathlib
+import subprocess
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect, expect_equal, expect_safe
+from nbd_disk import NODES, connect, everywhere, expect_end, part
+
+SIZE = 8 << 20
+TOTEM = {"token": 1000, "token_coefficient": 0}
+
+
+def run(*command):
+    return subprocess.run(command, capture_output=True, timeout=120, check=False)
+
+
+def a_client_that_wakes_changes_nothing(disk, _args):
+    """It has written before, or not yet. Its successor is on another node, or on the same."""
+    for node in 2, 1:
+        hung, idle = connect(disk, 1), connect(disk, 3)
+        hung.write(0, b"first")
+        successor = connect(disk, node)
+        successor.expect(0, b"first")
+        successor.write(0, b"synced")
+        for client in hung, idle:
+            for command, data in (nbd.WRITE, b"stale!"), (nbd.TRIM, b""), (nbd.ZERO, b""):
+                client.send(command, 0, 6, data)
+                error = client.error()
+                everywhere(disk, 0, b"synced")
+                expect_equal(f"the error of command {command}", error, errno.EPERM)
+        successor.write(8, b"goes on")
+    expect("write exclusive=false" in disk.errors(1), "the log does not name the parameter")
+
+
+def an_unknown_export_is_refused(disk, _args):
+    writer = connect(disk, 1)
+    for name in "snapshots", "Snapshot", "read-only", "disk", "/snapshot", "x" * 1000:
+        writer.write(0, b"live")
+        expect_safe(run("nbdinfo", "--size", disk.uri(2, name)).returncode != 0,
+                    f"the export {name} opens")
+        expect(f"no export `{name[:64]}`" in disk.errors(2), "the log does not name the export")
+    for name in "", "readonly", "snapshot":
+        expect(run("nbdcopy", disk.uri(2, name), "-").stdout.startswith(b"live"),
+               f"the export {name!r} is not served")
+    writer.write(0, b"still")
+
+
+def nbdcopy_asks_for_several_connections(disk, _args):
+    image, data = pathlib.Path(disk.cluster.dir, "image"), os.urandom(SIZE)
+    image.write_bytes(data)
+    for source, target in (image, disk.uri(1)), (disk.uri(2, "readonly"), image):
+        done = run("nbdcopy", "--connections=4", "--threads=4", source, target)
+        expect(done.returncode == 0, done.stderr)
+    everywhere(disk, 0, data)
+    expect_safe(image.read_bytes() == data, "the copy differs")
+
+
+def a_disk_without_a_fence_must_be_asked_for(disk, _args):
+    disk.parameters = dict.fromkeys(NODES, ["upgrade=false"])
+    disk.start(1)
+    expect_end(disk, 1, "write exclusive=false")
+    disk.parameters[1] = ["upgrade=false", "exclusive=false"]
+    del disk.parameters[2], disk.parameters[3]
+    disk.start(*NODES)
+    connect(disk, 1).write(0, b"asked for")
+    expect(run("nbdinfo", disk.uri(2)).returncode != 0, "node 2 takes a client without a fence")
+    expect("write exclusive=false" in disk.errors(2), "the log does not name the parameter")
+    everywhere(disk, 0, b"asked for")
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [
+        *(part(function, SIZE, totem=TOTEM) for function in (
+            a_client_that_wakes_changes_nothing, an_unknown_export_is_refused,
+            nbdcopy_asks_for_several_connections)),
+        part(a_disk_without_a_fence_must_be_asked_for, SIZE, (), totem=TOTEM)])

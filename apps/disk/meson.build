@@ -21,3 +21,10 @@ shared_module('nbdkit-coronet-plugin', disk_sources,
 configure_file(input: 'coronet-disk.service.in', output: 'coronet-disk@.service',
   configuration: {'plugin': disk_plugin_dir / 'nbdkit-coronet-plugin.so'}, install_dir: unit_dir)
 install_data('disk-export', install_dir: 'lib/ocf/resource.d/coronet', install_mode: 'rwxr-xr-x')
+# Pacemaker would list it as an agent, but for the dot.
+executable('.nbd-tls-relay',
+  'tls_relay/main.c', 'tls_relay/pipeline.c', 'tls_relay/psk_file.c', 'tls_relay/starttls.c',
+  include_directories: root_inc,
+  dependencies: dep_libssl,
+  install: true,
+  install_dir: 'lib/ocf/resource.d/coronet')

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
@@ -20,6 +21,22 @@ static int to_nbdkit(int rc)
 		nbdkit_set_error(-rc);
 	}
 	return rc < 0 ? -1 : 0;
+}
+
+/** Without -U, nbdkit listens on every interface, and takes clients without a login. */
+static bool is_trusted_peer(void)
+{
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof peer;
+
+	if (cn_settings.cleartext || nbdkit_is_tls() == 1 ||
+		(nbdkit_peer_name((struct sockaddr *)&peer, &len) == 0 &&
+			peer.ss_family == AF_UNIX)) {
+		return true;
+	}
+	nbdkit_error("a client from the network is refused, since it does not use TLS; give nbdkit "
+		     "-U SOCKET or --tls=require --tls-psk=FILE, or write cleartext=true");
+	return false;
 }
 
 /** A mistyped name must not open the live disk: a backup of that would not be consistent. */
@@ -40,7 +57,7 @@ static void *disk_open(int readonly)
 	const char *name = nbdkit_export_name();
 	struct cn_connection *client;
 
-	if (name == NULL || !is_export(name)) {
+	if (name == NULL || !is_trusted_peer() || !is_export(name)) {
 		return NULL;
 	}
 	client = calloc(1, sizeof *client);
@@ -153,6 +170,7 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 		"group=NAME      tells the disks of a cluster apart (disk)\n"
 		"replicas=N      with how many nodes the disk begins (3)\n"
 		"exclusive=false several connections may write at once, and none is barred\n"
+		"cleartext=true  clients from a network need no TLS, and so no key\n"
 		"grow=true       a larger size= enlarges the disk on all nodes\n"
 		"upgrade=false   keep the log readable for the plugin of 0.3.0",
 	.config = cn_settings_parse,

@@ -46,6 +46,9 @@ int cn_settings_parse(const char *key, const char *value)
 	if (strcmp(key, "exclusive") == 0) {
 		return parse_flag(value, &cn_settings.exclusive);
 	}
+	if (strcmp(key, "cleartext") == 0) {
+		return parse_flag(value, &cn_settings.cleartext);
+	}
 	if (strcmp(key, "grow") == 0) {
 		return parse_flag(value, &cn_settings.grow);
 	}

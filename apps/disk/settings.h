@@ -28,6 +28,7 @@ extern struct cn_settings {
 	uint64_t size; /**< [bytes] */
 	uint32_t replicas;
 	bool exclusive;
+	bool cleartext; /**< clients from a network need no TLS */
 	bool grow;
 	bool upgrade;
 } cn_settings;

@@ -21,12 +21,15 @@ MANUAL = "".join(pathlib.Path(harness.ROOT, page).read_text(encoding="utf-8")
                  for page in ("docs/disk.md", "docs/reference/disk.md"))
 NODES = (1, 2, 3)
 ADDRESS = f"{netns.PREFIX}.100"
+# In place of the manual's folder, since the nodes share the rest of /etc with the host.
+KEYS = "/etc/default/keys"
 CLUSTER = {"totem": {"token": 1000, "token_coefficient": 0},
            "extra": "quorum {\n\tprovider: corosync_votequorum\n}\n"}
 
 
 def section(heading):
-    return MANUAL.split(f"\n## {heading}\n")[1].split("\n## ")[0].replace("192.0.2.100", ADDRESS)
+    text = MANUAL.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return text.replace("192.0.2.100", ADDRESS).replace("/etc/coronet-disk/data", KEYS)
 
 
 @functools.cache
@@ -96,6 +99,21 @@ class Site:
         self.shell(node, f"""flock /var/lib/{self.unit["StateDirectory"]} true
                              rm -r /run/{self.unit["RuntimeDirectory"]}""")
 
+    def make_keys(self):
+        for command in re.findall(f"node1# (.*{KEYS}.*)", section("Failover under Pacemaker")):
+            self.shell(1, command)
+        self.copy_keys()
+
+    def copy_keys(self):
+        for node in self.kinds.keys() - {1}:
+            shutil.copytree(self.path(1, KEYS), self.path(node, KEYS), dirs_exist_ok=True)
+
+    def agent(self, action, **parameters):
+        """Runs the agent on node 1."""
+        parameters = {"disk": "data", "ip": ADDRESS, **parameters}
+        return self.cluster.run(1, [str(self.find("disk-export")), action], check=False, env={
+            **self.env, **{f"OCF_RESKEY_{name}": value for name, value in parameters.items()}})
+
     def step(self, node, command):
         self.shell(node, command)
 
@@ -110,3 +128,5 @@ class Site:
                     self.start_unit(node)
                 else:
                     self.step(node, command)
+                if f"> {KEYS}" in command:
+                    self.copy_keys()

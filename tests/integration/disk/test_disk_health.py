@@ -41,7 +41,7 @@ class Probes(contextlib.ExitStack):
 
     def agent(self, action):
         return self.disk.cluster.run(1, ["sh", AGENT, action], check=False, env={
-            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": "127.0.0.1",
+            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": "127.0.0.1", "OCF_RESKEY_cleartext": "true",
             "PATH": f"{self.tools}:{os.environ['PATH']}"})
 
     def expect_agent(self, action, status, says):

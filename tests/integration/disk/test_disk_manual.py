@@ -17,7 +17,7 @@ import harness
 import netns
 import vsrun
 from checks import expect, expect_equal, expect_kept, expect_safe
-from disk_site import ADDRESS, NODES, Site, installed, section
+from disk_site import ADDRESS, KEYS, NODES, Site, installed, section
 from nbd_client import Client
 from nbd_disk import loop_device
 
@@ -205,14 +205,14 @@ class Load:
 
 def restart_behind_the_export(args):
     def agent(action, address=ADDRESS):
-        return site.cluster.run(1, [str(site.find("disk-export")), action], check=False, env={
-            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": address}).returncode
+        return site.agent(action, ip=address, psk_file=f"{KEYS}/keys.psk").returncode
 
     with Site(args, (*NODES, 4)) as site:
         site.start_daemons()
         for node in NODES:
             site.shell(node, "echo 'OPTIONS=\"size=1G\"' >" + site.unit["EnvironmentFile"])
             site.start_unit(node)
+        site.make_keys()
         expect_equal("a start without the address", agent("start"), 1)
         site.shell(1, f"ip addr add {ADDRESS}/24 dev eth0")
         expect_equal("the agent's start", agent("start"), 0)

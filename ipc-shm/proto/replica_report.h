@@ -49,11 +49,11 @@ enum cn_replica_warning {
 	CN_WARNING_CLOCK = 6,      /**< its clock differs from the majority's */
 	CN_WARNING_DIFFERS = 7,    /**< its state has failed a check, or its replies differ */
 	CN_WARNING_FALLBACK = 8,   /**< its datagrams do not reach a peer, so epochs are ordered */
-	CN_WARNING_KEY_FILE = 9,   /**< a key file has become bad, so the earlier keys apply */
+	CN_WARNING_KEY_FILE = 9,   /**< a key file has become bad or empty */
 	CN_WARNING_LOOPBACK = 10,  /**< the name of `listen` has only loopback addresses */
 	CN_WARNING_TLS = 11,       /**< the host's OpenSSL forbids the clients' handshake */
 	CN_WARNING_CERTIFICATE = 12, /**< its certificates fail, or a PEM file is bad */
-	CN_WARNING_ACCESS_FILE = 13, /**< the access file is bad, so the earlier rules apply */
+	CN_WARNING_ACCESS_FILE = 13, /**< the access file has become bad or empty */
 	CN_WARNING_EXPIRY = 14,      /**< a certificate of its chain, or a CA, expires soon */
 	CN_WARNING_SLOW_DISK = 15,   /**< it keeps up, but syncs far more slowly than a peer */
 	CN_WARNING_N

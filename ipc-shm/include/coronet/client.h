@@ -42,7 +42,7 @@ struct coronet_client_config {
 	 * in this order. A name is resolved again when its address fails; 64 addresses are used.
 	 */
 	const char *addresses;
-	/** A copy of the replicas' `key_file` or `read_key_file`; read again for each connection.
+	/** A copy of the replicas' `key_file` or `read_key_file`; read again when it changes.
 	 */
 	const char *key_file;
 	const char *name; /**< optional: of the session, so that it can be resumed */
@@ -60,7 +60,7 @@ struct coronet_client_config {
 	const char *group;
 	/**
 	 * Mutual TLS instead of `key_file`. PEM files: the client's certificate with any
-	 * intermediates, its private key, and the replicas' CAs; read again for each connection. A
+	 * intermediates, its private key, and the replicas' CAs; read again when they change. A
 	 * replica's certificate must name its host as `addresses` does.
 	 */
 	const char *cert_file, *private_key_file, *ca_file;

@@ -163,7 +163,8 @@ struct coronet_replica_config {
 	 * addresses. It implies `service`.
 	 */
 	const char *listen;
-	/** The clients' key, from `coronet replica keygen`. Both files are read again each second.
+	/** The clients' key, from `coronet replica keygen`. Both files are read again when they
+	 * change, and a connection ends with its key.
 	 */
 	const char *key_file;
 	/** Optional. A second key, whose clients may only query and follow. */

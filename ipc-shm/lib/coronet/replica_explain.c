@@ -247,10 +247,7 @@ static double seconds(uint64_t ns)
 
 static void warn_of_listener(struct text t, const struct cn_durable_status *s)
 {
-	if (s->warning == CN_WARNING_KEY_FILE || s->warning == CN_WARNING_ACCESS_FILE) {
-		add(t, "The earlier %s stay in use. %s",
-			s->warning == CN_WARNING_KEY_FILE ? "keys" : "rules", s->service_fault);
-	} else if (s->warning == CN_WARNING_TLS) {
+	if (s->warning == CN_WARNING_TLS) {
 		add(t, "No client can connect: %s.", s->service_fault);
 	} else if (s->warning == CN_WARNING_LOOPBACK) {
 		add(t,

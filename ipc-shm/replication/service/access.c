@@ -25,4 +25,5 @@ enum cn_access_right cn_access_right_of(
 void cn_access_free(struct cn_access *access)
 {
 	cn_buffer_free(&access->rules);
+	access->is_suspended = false;
 }

@@ -17,6 +17,8 @@ struct cn_access_rule {
 /** All zero: nobody has a right. */
 struct cn_access {
 	struct cn_buffer rules; /**< sorted by identity, as memcmp() does */
+	/** The file is empty, and may be half written. The rules hold, but admit no connection. */
+	bool is_suspended;
 };
 
 /** @return the right of exactly this identity. @role owner */

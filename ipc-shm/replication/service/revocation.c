@@ -25,6 +25,9 @@ enum cn_service_goodbye cn_server_authorize(struct cn_service_connection *c)
 		return c->objection;
 	}
 	right = right_of(c->server, &c->identity);
+	if (right != CN_RIGHT_NONE && !is_counted && c->server->access->is_suspended) {
+		return CN_GOODBYE_UNLISTED;
+	}
 	c->server->n_readers -= is_counted && c->read_only;
 	c->read_only = right != CN_RIGHT_WRITE;
 	c->server->n_readers += is_counted && c->read_only;

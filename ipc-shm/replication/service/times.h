@@ -35,9 +35,7 @@
 /** For the handshake and HELLO; for a GOODBYE; for a snapshot's chunk. */
 #define CN_SERVER_GREETING CN_SEC(5)
 
-/** Between two readings of the key files. */
-#define CN_SERVER_KEYS_INTERVAL CN_SEC(1)
-/** Between two checks whether certificates or the access file have changed. */
+/** Between two checks whether keys, certificates or the access file have changed. */
 #define CN_SERVER_FILES_INTERVAL CN_MS(500)
 /** Between two readings of such files while they are bad and do not change. */
 #define CN_SERVER_FILES_RETRY CN_SEC(5)

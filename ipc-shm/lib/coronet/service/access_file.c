@@ -171,31 +171,29 @@ static bool sort(struct cn_buffer *rules, char *why, size_t why_len)
 	return true;
 }
 
-/** @return what is wrong with the text as a whole, or NULL */
-static const char *fault_of_text(const char *text, size_t len)
+static bool is_empty(const char *text, size_t len)
 {
 	const char *end = skip_blanks(text);
 
 	while (*end == '\r' || *end == '\n') {
 		end = skip_blanks(end + 1);
 	}
-	/* A full disk or a failed script leaves such a file, which must not end all sessions. */
-	if (end == text + len) {
-		return "is empty; to shut all clients out, leave a # comment in it";
-	}
-	if (strlen(text) != len) {
-		return "has NUL bytes, as UTF-16 does; save it as UTF-8";
-	}
-	return NULL;
+	return end == text + len;
 }
 
 bool cn_access_parse(const char *text, size_t len, struct cn_access *ret, char *why, size_t why_len)
 {
-	const char *fault = fault_of_text(text, len);
 	struct cn_buffer rules = {0};
 
-	if (fault != NULL) {
-		(void)snprintf(why, why_len, "%s", fault);
+	/* A full disk or a failed script leaves such a file, which must not end all sessions. */
+	if (is_empty(text, len)) {
+		(void)snprintf(
+			why, why_len, "is empty; to shut all clients out, leave a # comment in it");
+		ret->is_suspended = true;
+		return false;
+	}
+	if (strlen(text) != len) {
+		(void)snprintf(why, why_len, "has NUL bytes, as UTF-16 does; save it as UTF-8");
 		return false;
 	}
 	if (!parse_lines(text, &rules, why, why_len) || !sort(&rules, why, why_len)) {

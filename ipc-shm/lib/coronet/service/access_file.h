@@ -11,7 +11,8 @@
 #include "rings/base/bits.h"
 
 /**
- * *ret changes only if all of the text is good, so it can be the rules in use.
+ * The rules in *ret change only if all of the text is good, so they can be in use. An empty text is
+ * an error that suspends them.
  *
  * @param text [len] untrusted, with a NUL behind it
  * @return false, with a predicate about the file in why[why_len]

@@ -4,6 +4,7 @@
 
 #include "ipc-shm/lib/coronet/service/fork_guard.h"
 #include "ipc-shm/lib/coronet/service/tls.h"
+#include "ipc-shm/lib/coronet/service/typed_text.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -229,6 +230,11 @@ static bool parse(struct reading *r, enum standing least)
 	return standing_of(&r->result) >= least || blame_failure(r);
 }
 
+static bool has_no_word(const struct cn_file_text *file)
+{
+	return strlen(file->text) == file->len && !cn_typed_next(&CN_TYPED_START(file->text));
+}
+
 static bool load(struct cn_certificates *c)
 {
 	struct reading r = {.files = &c->files, .result.is_server = c->is_server};
@@ -241,6 +247,7 @@ static bool load(struct cn_certificates *c)
 	for (unsigned i = 0; i < N_FILES && ok; i++) {
 		ok = cn_watched_files_read(&c->files, i, file_names[i], &r.texts[i]);
 	}
+	c->is_suspended |= ok && c->is_server && has_no_word(&r.texts[CA]);
 	cn_fork_guard_enter(CN_GUARD_OPENSSL);
 	ERR_clear_error();
 	ok = ok && parse(&r, least);
@@ -255,6 +262,7 @@ static bool load(struct cn_certificates *c)
 	}
 	if (ok) {
 		c->context = r.result.context;
+		c->is_suspended = false;
 		c->defect = r.result.defect;
 		c->validity = r.result.validity;
 		c->files.fault[0] = '\0';

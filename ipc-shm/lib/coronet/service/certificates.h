@@ -13,6 +13,7 @@ struct cn_certificates {
 	struct cn_watched_files files;
 	struct ssl_ctx_st *context; /**< a connection keeps the one that it began with */
 	bool is_server;
+	bool is_suspended;  /**< a server's CA file has become empty, so no handshake passes */
 	const char *defect; /**< why no client can accept a server's certificate; or NULL */
 	struct cn_validity validity;
 };
@@ -30,7 +31,7 @@ CN_MUST_CHECK cs_error_t cn_certificates_open(const char *cert_file, const char 
 
 /**
  * Reads the files again. Unless all are good, fit together and are valid now, nothing changes but
- * `files.fault`.
+ * `files.fault` and `is_suspended`.
  *
  * @role owner
  */

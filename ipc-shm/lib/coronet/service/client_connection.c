@@ -63,12 +63,32 @@ void cn_client_connection_arm(struct coronet_client *c)
 /** A file that is bad, as while it is being written, leaves the keys as they are. */
 static void read_keys_again(struct coronet_client *c)
 {
-	if (c->key_file != NULL && cn_service_keys_read(c->key_file, CN_KEY_LATER_READING,
-					   &c->keys.full, c->key_fault, sizeof c->key_fault)) {
+	if (c->key_file.can_change &&
+		cn_service_keys_read(c->key_file.paths[0], CN_KEY_LATER_READING, &c->keys.full,
+			c->key_fault, sizeof c->key_fault)) {
 		c->key_fault[0] = '\0';
 	}
 	if (cn_watched_files_changed(&c->keys.certificates.files)) {
 		cn_certificates_reload(&c->keys.certificates);
+	}
+}
+
+/** Whoever holds a key or a CA that is withdrawn could go on posing as the replica. */
+static void follow_files(struct coronet_client *c, cn_ns now)
+{
+	if (now < c->check_at || !c->tls.is_secure || c->tls.error != CS_OK) {
+		return;
+	}
+	c->check_at = now + CN_SERVER_FILES_INTERVAL;
+	if (cn_watched_files_due(&c->key_file, now)) {
+		read_keys_again(c);
+	}
+	if (cn_watched_files_due(&c->keys.certificates.files, now)) {
+		cn_certificates_reload(&c->keys.certificates);
+	}
+	if (cn_tls_has_lost_trust(&c->tls)) {
+		c->tls.error = CS_ERR_TRY_AGAIN;
+		c->tls.reason = "its key or CA has been replaced";
 	}
 }
 
@@ -248,6 +268,7 @@ static void transmit(struct coronet_client *c, cn_ns now)
 		begin_attempt(c, now);
 	}
 	if (c->stage == CN_ATTEMPT_OPEN) {
+		follow_files(c, now);
 		cn_tls_send(&c->tls, &p->output);
 	}
 	if (c->tls.error != CS_OK || p->phase == CN_PHASE_ENDED) {

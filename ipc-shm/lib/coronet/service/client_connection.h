@@ -30,7 +30,8 @@ struct coronet_client {
 	struct cn_address_target target, lost; /**< of this attempt, and of the last that ended */
 
 	struct cn_tls_keys keys;
-	char *key_file;      /**< absolute; NULL unless it can be read again */
+	struct cn_watched_files key_file;
+	cn_ns check_at;      /**< of that file and the certificates */
 	char key_fault[512]; /**< why the last reading has kept the old keys, or "" */
 
 	/** The last reason that a replica has given, which says more than a closed port; or "". */

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define DEFAULT_SESSION_TIMEOUT_MS 10000u
@@ -65,22 +64,15 @@ static const char *read_config(
 	return fault_of(ret);
 }
 
-/**
- * The program may change its directory. Links stay unresolved, since a new key often comes by a new
- * link. A pipe can be read only once.
- */
 static cs_error_t read_keys(struct coronet_client *c, const char *path)
 {
-	struct stat st;
-
-	if (!cn_service_keys_read(
-		    path, CN_KEY_FIRST_READING, &c->keys.full, c->why, sizeof c->why)) {
-		return CS_ERR_ACCESS;
+	if (!cn_watched_files_open(&path, 1, &c->key_file)) {
+		return CS_ERR_NO_MEMORY;
 	}
-	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
-		return CS_OK;
-	}
-	return cn_path_make_absolute(path, &c->key_file) ? CS_OK : CS_ERR_NO_MEMORY;
+	return cn_service_keys_read(
+		       path, CN_KEY_FIRST_READING, &c->keys.full, c->why, sizeof c->why)
+		       ? CS_OK
+		       : CS_ERR_ACCESS;
 }
 
 static cs_error_t read_certificates(
@@ -152,7 +144,7 @@ static void destroy(struct coronet_client *c)
 	cn_buffer_free(&c->writes);
 	cn_certificates_close(&c->keys.certificates);
 	explicit_bzero(&c->keys, sizeof c->keys);
-	free(c->key_file);
+	cn_watched_files_close(&c->key_file);
 	free(c);
 }
 

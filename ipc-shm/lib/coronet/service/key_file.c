@@ -195,22 +195,35 @@ static bool load_or_explain(const char *path, enum cn_key_reading reading, struc
 	return rc == 0;
 }
 
+/** @return what a file that is not good says of the keys that were read from it before */
+static enum cn_keys_standing standing_by(const struct key_file *f, enum cn_keys_standing before)
+{
+	struct cn_typed_word word = CN_TYPED_START(f->text);
+
+	if (f->len > FILE_MAX || strlen(f->text) != f->len || cn_typed_next(&word)) {
+		return before;
+	}
+	return before == CN_KEYS_WITHDRAWN || strchr(f->text, '#') != NULL ? CN_KEYS_WITHDRAWN
+									   : CN_KEYS_SUSPENDED;
+}
+
 bool cn_service_keys_read(const char *path, enum cn_key_reading reading,
 	struct cn_service_keys *ret, char *why, size_t why_len)
 {
 	struct key_file f = {0};
-	const bool ok =
-		load_or_explain(path, reading, &f, why, why_len) && check(path, &f, why, why_len);
+	const bool is_loaded = load_or_explain(path, reading, &f, why, why_len);
+	const bool ok = is_loaded && check(path, &f, why, why_len);
 
 	if (ok) {
 		*ret = f.keys;
+	} else if (is_loaded && reading == CN_KEY_REVOKING_READING) {
+		ret->standing = standing_by(&f, ret->standing);
 	}
 	explicit_bzero(&f, sizeof f);
 	return ok;
 }
 
-const struct cn_service_key *cn_service_keys_find(
-	const struct cn_service_keys *keys, const char *identity)
+static const struct cn_service_key *find(const struct cn_service_keys *keys, const char *identity)
 {
 	for (unsigned i = 0; i < keys->n; i++) {
 		if (strcmp(keys->at[i].identity, identity) == 0) {
@@ -218,4 +231,15 @@ const struct cn_service_key *cn_service_keys_find(
 		}
 	}
 	return NULL;
+}
+
+const struct cn_service_key *cn_service_keys_find(
+	const struct cn_service_keys *keys, const char *identity)
+{
+	return keys->standing == CN_KEYS_VALID ? find(keys, identity) : NULL;
+}
+
+bool cn_service_keys_keep(const struct cn_service_keys *keys, const char *identity)
+{
+	return keys->standing != CN_KEYS_WITHDRAWN && find(keys, identity) != NULL;
 }

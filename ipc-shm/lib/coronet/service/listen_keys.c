@@ -5,46 +5,47 @@
 #include "ipc-shm/replication/service/times.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-static bool is_file(const char *path)
-{
-	struct stat st;
+enum { FULL_KEYS, READ_KEYS };
 
-	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
-}
-
-static cs_error_t read_both(
-	struct cn_listen_keys *k, enum cn_key_reading reading, struct cn_tls_keys *ret)
+static bool share_a_key(const struct cn_service_keys *a, const struct cn_service_keys *b)
 {
-	if (!cn_service_keys_read(k->path, reading, &ret->full, k->fault, sizeof k->fault) ||
-		(k->read_path != NULL && !cn_service_keys_read(k->read_path, reading,
-						 &ret->read_only, k->fault, sizeof k->fault))) {
-		return CS_ERR_ACCESS;
-	}
-	for (unsigned i = 0; i < ret->full.n; i++) {
-		if (cn_service_keys_find(&ret->read_only, ret->full.at[i].identity) != NULL) {
-			(void)snprintf(k->fault, sizeof k->fault,
-				"`key_file` and `read_key_file` hold the same key.");
-			return CS_ERR_INVALID_PARAM;
+	for (unsigned i = 0; i < a->n && a->standing == CN_KEYS_VALID; i++) {
+		if (cn_service_keys_find(b, a->at[i].identity) != NULL) {
+			return true;
 		}
 	}
-	k->fault[0] = '\0';
-	return CS_OK;
+	return false;
 }
 
-static cs_error_t read_files(struct cn_listen_keys *k, enum cn_key_reading reading)
+/** Each file counts by itself, so that a bad one does not keep a key of the other in use. */
+static cs_error_t read_keys(struct cn_listen_keys *k, enum cn_key_reading reading)
 {
-	struct cn_tls_keys keys = {0};
-	const cs_error_t err = read_both(k, reading, &keys);
+	struct cn_watched_files *w = &k->key_files;
+	struct cn_service_keys keys[] = {
+		[FULL_KEYS] = k->keys.full, [READ_KEYS] = k->keys.read_only};
+	cs_error_t err = CS_OK;
+	char why[sizeof w->fault];
 
-	if (err == CS_OK) {
-		k->keys.full = keys.full;
-		k->keys.read_only = keys.read_only;
+	w->fault[0] = '\0';
+	for (unsigned i = 0; i < CN_ARRAY_LEN(keys) && w->paths[i] != NULL; i++) {
+		if (!cn_service_keys_read(w->paths[i], reading, &keys[i], why, sizeof why) &&
+			err == CS_OK) {
+			memcpy(w->fault, why, sizeof why);
+			err = CS_ERR_ACCESS;
+		}
 	}
-	explicit_bzero(&keys, sizeof keys);
+	if (share_a_key(&keys[FULL_KEYS], &keys[READ_KEYS])) {
+		(void)snprintf(w->fault, sizeof w->fault,
+			"`key_file` and `read_key_file` hold the same key.");
+		err = CS_ERR_INVALID_PARAM;
+	} else {
+		k->keys.full = keys[FULL_KEYS];
+		k->keys.read_only = keys[READ_KEYS];
+	}
+	explicit_bzero(keys, sizeof keys);
 	return err;
 }
 
@@ -82,39 +83,80 @@ static cs_error_t open_certificates(
 	return err;
 }
 
+static cs_error_t open_keys(const struct coronet_replica_config *config, struct cn_listen_keys *k)
+{
+	const char *paths[] = {[FULL_KEYS] = config->key_file, [READ_KEYS] = config->read_key_file};
+	const cs_error_t err =
+		cn_watched_files_open(paths, paths[READ_KEYS] != NULL ? 2 : 1, &k->key_files)
+			? read_keys(k, CN_KEY_FIRST_READING)
+			: CS_ERR_NO_MEMORY;
+
+	(void)snprintf(k->fault, sizeof k->fault, "%s", k->key_files.fault);
+	return err;
+}
+
 cs_error_t cn_listen_keys_open(
 	const struct coronet_replica_config *config, struct cn_listen_keys *ret)
 {
 	cs_error_t err;
 
 	*ret = (struct cn_listen_keys){0};
-	if (!cn_path_make_absolute(config->key_file, &ret->path) ||
-		!cn_path_make_absolute(config->read_key_file, &ret->read_path)) {
-		(void)snprintf(ret->fault, sizeof ret->fault, "There is no memory.");
-		return CS_ERR_NO_MEMORY;
-	}
-	if (ret->path == NULL && config->cert_file == NULL) {
+	if (config->key_file == NULL && config->cert_file == NULL) {
 		return CS_OK;
 	}
 	ret->is_forbidden = !cn_tls_is_allowed(ret->prohibition, sizeof ret->prohibition);
 	err = config->cert_file != NULL ? open_certificates(config, ret) : CS_OK;
-	if (err != CS_OK || ret->path == NULL) {
-		return err;
-	}
-	ret->follows_files =
-		is_file(ret->path) && (ret->read_path == NULL || is_file(ret->read_path));
-	return read_files(ret, CN_KEY_FIRST_READING);
+	return err == CS_OK && config->key_file != NULL ? open_keys(config, ret) : err;
 }
 
-static void refresh_certificates(struct cn_listen_keys *k, cn_ns now)
+/** Writes a file's fault, behind what it means for the clients, into ret[cap]. */
+static void explain(const struct cn_watched_files *w, const char *effect, char *ret, size_t cap)
+{
+	(void)snprintf(ret, cap, "%s%s", w->fault[0] != '\0' ? effect : "", w->fault);
+}
+
+/** @return whether the files were read */
+static bool refresh_keys(struct cn_listen_keys *k, cn_ns now)
+{
+	if (!cn_watched_files_due(&k->key_files, now)) {
+		return false;
+	}
+	(void)read_keys(k, CN_KEY_REVOKING_READING); /* `fault` tells */
+	explain(&k->key_files,
+		k->keys.full.standing != CN_KEYS_VALID ||
+				k->keys.read_only.standing != CN_KEYS_VALID
+			? "A key file admits nobody. "
+			: "The earlier keys stay in use. ",
+		k->key_fault, sizeof k->key_fault);
+	return true;
+}
+
+/** @return whether the rules are new */
+static bool refresh_access(struct cn_listen_keys *k, cn_ns now)
+{
+	const bool is_new = cn_watched_files_due(&k->access_file, now) && read_access(k);
+
+	explain(&k->access_file,
+		k->access.is_suspended ? "No new connection is admitted. "
+				       : "The earlier rules stay in use. ",
+		k->access_fault, sizeof k->access_fault);
+	return is_new;
+}
+
+/** @return whether the files were read */
+static bool refresh_certificates(struct cn_listen_keys *k, cn_ns now)
 {
 	struct cn_certificates *c = &k->keys.certificates;
+	const bool is_due = cn_watched_files_due(&c->files, now);
 
-	if (cn_watched_files_due(&c->files, now)) {
+	if (is_due) {
 		cn_certificates_reload(c);
 	}
 	k->certificates_fail = !cn_certificates_check(c);
-	if (c->files.fault[0] != '\0') {
+	if (c->is_suspended) {
+		explain(&c->files, "No new connection is admitted. ", k->certificate_fault,
+			sizeof k->certificate_fault);
+	} else if (c->files.fault[0] != '\0') {
 		(void)snprintf(k->certificate_fault, sizeof k->certificate_fault,
 			"The earlier certificates stay in use%s. %s",
 			k->certificates_fail ? ", and are not valid now" : "", c->files.fault);
@@ -123,26 +165,28 @@ static void refresh_certificates(struct cn_listen_keys *k, cn_ns now)
 			c, k->certificate_fault, sizeof k->certificate_fault);
 	}
 	cn_certificates_explain_expiry(c, k->expiry, sizeof k->expiry);
+	return is_due;
 }
 
-bool cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
+unsigned cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
 {
-	if (k->follows_files && now >= k->read_at) {
-		k->read_at = now + CN_SERVER_KEYS_INTERVAL;
-		(void)read_files(k, CN_KEY_LATER_READING); /* `fault` tells */
-	}
-	if (k->keys.certificates.context == NULL || now < k->check_at) {
-		return false;
+	unsigned changes;
+
+	if (now < k->check_at) {
+		return 0;
 	}
 	k->check_at = now + CN_SERVER_FILES_INTERVAL;
-	refresh_certificates(k, now);
-	return cn_watched_files_due(&k->access_file, now) && read_access(k);
+	changes = refresh_keys(k, now) ? CN_LISTEN_NEW_TRUST : 0;
+	if (k->keys.certificates.context != NULL) {
+		changes |= refresh_certificates(k, now) ? CN_LISTEN_NEW_TRUST : 0;
+		changes |= refresh_access(k, now) ? CN_LISTEN_NEW_ACCESS : 0;
+	}
+	return changes;
 }
 
 void cn_listen_keys_close(struct cn_listen_keys *k)
 {
-	free(k->path);
-	free(k->read_path);
+	cn_watched_files_close(&k->key_files);
 	cn_certificates_close(&k->keys.certificates);
 	cn_watched_files_close(&k->access_file);
 	cn_access_free(&k->access);

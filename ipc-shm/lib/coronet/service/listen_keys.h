@@ -15,13 +15,11 @@
 /** All zero: cleartext. */
 struct cn_listen_keys {
 	struct cn_tls_keys keys;
-	char *path,
-		*read_path; /**< absolute, since the program may change its directory; or NULL */
-	bool follows_files; /**< a key that has come through a pipe cannot be read again */
-	cn_ns read_at;      /**< the files are read again then */
-	char fault[320];    /**< why the last reading has left the keys as they were; or empty */
-	cn_ns check_at;     /**< of the certificates and the access file */
-	char certificate_fault[384]; /**< sentences for the administrator; or empty */
+	struct cn_watched_files key_files; /**< `key_file`, and `read_key_file` if there is one */
+	char fault[320];                   /**< why cn_listen_keys_open() has failed */
+	cn_ns check_at;                    /**< of all files */
+	/* Sentences for the administrator; or empty. */
+	char key_fault[384], certificate_fault[384], access_fault[384];
 	char expiry[192];       /**< a sentence, if a certificate is due for renewal; or empty */
 	bool certificates_fail; /**< clients with a certificate fail, or may fail */
 	struct cn_watched_files access_file;
@@ -41,13 +39,17 @@ struct cn_listen_keys {
 CN_MUST_CHECK cs_error_t cn_listen_keys_open(
 	const struct coronet_replica_config *config, struct cn_listen_keys *ret);
 
+/** What a reading may have changed. */
+enum cn_listen_change { CN_LISTEN_NEW_TRUST = 0x1, CN_LISTEN_NEW_ACCESS = 0x2 };
+
 /**
- * Reads the files again, if that is due. Keys, certificates and rules each change only as a whole.
+ * Reads the files again, if that is due. Each key file, the certificates and the rules change only
+ * as a whole.
  *
- * @return whether `access` is new
+ * @return bits of enum cn_listen_change
  * @role owner
  */
-bool cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now);
+unsigned cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now);
 
 /** Frees it, and wipes the keys. @role owner */
 void cn_listen_keys_close(struct cn_listen_keys *k);

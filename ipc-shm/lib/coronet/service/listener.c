@@ -167,6 +167,11 @@ static void step_handshake(struct connection *c, uint32_t events)
 	if (c->stage == OPEN) {
 		cn_listen_client_identify(&c->tls, &c->base);
 	}
+	/* The files may have changed since the handshake began. */
+	if (cn_tls_has_lost_trust(&c->tls)) {
+		cn_server_drop(&c->base, false);
+		return;
+	}
 	if (!watch(c, EPOLL_CTL_MOD,
 		    c->stage == OPEN
 			    ? READABLE
@@ -251,16 +256,35 @@ static void report_handshakes(const struct cn_service_listener *l)
 		c->context != NULL ? (uint64_t)CN_MAX(c->validity.valid_until, 1) : 0);
 }
 
+/**
+ * A connection ends with its key or its CA, since its holder could otherwise write for ever. The
+ * session stays: a client that has the new files resumes it, and any other is refused and logged.
+ */
+static void follow_files(struct cn_service_listener *l, cn_ns now)
+{
+	const unsigned changes = cn_listen_keys_refresh(&l->keys, now);
+
+	if (changes & CN_LISTEN_NEW_TRUST) {
+		CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &l->server.all, all) {
+			if (cn_tls_has_lost_trust(&((struct connection *)c)->tls)) {
+				cn_server_drop(c, false);
+			}
+		}
+	}
+	if (changes & CN_LISTEN_NEW_ACCESS) {
+		cn_server_set_access(&l->server, &l->keys.access);
+	}
+}
+
 size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 {
 	struct epoll_event events[BATCH_MAX];
 	const int max = (int)CN_MIN(BATCH_MIN + (now - l->polled_at) / SOCKET_TIME, BATCH_MAX);
-	const int n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, max, 0) : 0;
+	int n;
 
+	follow_files(l, now); /* first, since it frees connections that events would point to */
+	n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, max, 0) : 0;
 	l->polled_at = now;
-	if (cn_listen_keys_refresh(&l->keys, now)) {
-		cn_server_set_access(&l->server, &l->keys.access);
-	}
 	report_handshakes(l);
 	cn_refusals_tick(&l->refusals, now);
 	if (l->paused != 0 && now >= l->paused_until) {
@@ -294,7 +318,7 @@ void cn_service_listener_describe(
 	const bool is_minor = ret->warning == CN_WARNING_CLOCK ||
 			      ret->warning == CN_WARNING_FALLBACK ||
 			      ret->warning == CN_WARNING_UNSTORED;
-	const bool is_urgent = l->keys.access_file.fault[0] != '\0' ||
+	const bool is_urgent = l->keys.access_fault[0] != '\0' ||
 			       l->keys.certificate_fault[0] != '\0' || l->keys.is_forbidden;
 
 	cn_server_describe(&l->server, &ret->service);
@@ -304,18 +328,18 @@ void cn_service_listener_describe(
 		!(is_minor && is_urgent)) {
 		return;
 	}
-	if (l->keys.access_file.fault[0] != '\0') {
+	if (l->keys.access_fault[0] != '\0') {
 		ret->warning = CN_WARNING_ACCESS_FILE;
-		ret->service_fault = l->keys.access_file.fault;
+		ret->service_fault = l->keys.access_fault;
 	} else if (l->keys.certificate_fault[0] != '\0') {
 		ret->warning = CN_WARNING_CERTIFICATE;
 		ret->service_fault = l->keys.certificate_fault;
 	} else if (l->keys.is_forbidden) {
 		ret->warning = CN_WARNING_TLS;
 		ret->service_fault = l->keys.prohibition;
-	} else if (l->keys.fault[0] != '\0') {
+	} else if (l->keys.key_fault[0] != '\0') {
 		ret->warning = CN_WARNING_KEY_FILE;
-		ret->service_fault = l->keys.fault;
+		ret->service_fault = l->keys.key_fault;
 	} else if (l->loopback[0] != '\0') {
 		ret->warning = CN_WARNING_LOOPBACK;
 		ret->service_fault = l->loopback;

@@ -128,12 +128,13 @@ static SSL_SESSION *new_session(const struct cn_service_key *key, const SSL_CIPH
 static int offer_key(SSL *ssl, const EVP_MD *hash, const unsigned char **ret_identity,
 	size_t *ret_len, SSL_SESSION **ret)
 {
-	const struct cn_tls *t = SSL_get_app_data(ssl);
+	struct cn_tls *t = SSL_get_app_data(ssl);
 	const struct cn_service_keys *keys = &t->keys->full;
 	const struct cn_service_key *key = &keys->at[t->offer.key < keys->n ? t->offer.key : 0];
 
 	(void)hash; /* all suites of an offer have the same, and those of TLS 1.3 come first */
 	*ret = new_session(key, sk_SSL_CIPHER_value(SSL_get_ciphers(ssl), 0));
+	memcpy(t->key_identity, key->identity, sizeof t->key_identity);
 	*ret_identity = (const unsigned char *)key->identity;
 	*ret_len = strlen(key->identity);
 	return *ret != NULL;
@@ -154,6 +155,10 @@ static int find_key(SSL *ssl, const unsigned char *offered, size_t len, SSL_SESS
 	t->is_read_only |= key != NULL;
 	key = key != NULL ? key : cn_service_keys_find(&t->keys->full, identity);
 	*ret = key != NULL ? new_session(key, SSL_get_pending_cipher(ssl)) : NULL;
+	if (*ret != NULL) {
+		/* OpenSSL asks for no further identity once it has a key that it can use. */
+		memcpy(t->key_identity, identity, sizeof t->key_identity);
+	}
 	return key == NULL || *ret != NULL;
 }
 
@@ -163,6 +168,12 @@ static int verify_peer(X509_STORE_CTX *chain, void *env)
 	struct cn_tls *t = SSL_get_app_data(ssl);
 
 	(void)env;
+	if (t->keys->certificates.is_suspended) {
+		t->peer = (struct cn_tls_peer){.has_certificate = true,
+			.verify_error = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY};
+		X509_STORE_CTX_set_error(chain, t->peer.verify_error);
+		return 0;
+	}
 	return cn_tls_peer_verify(ssl, chain, &t->peer);
 }
 
@@ -309,6 +320,27 @@ bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret)
 		return true;
 	}
 	return false;
+}
+
+bool cn_tls_has_lost_trust(const struct cn_tls *t)
+{
+	const struct cn_tls_keys *keys = t->keys;
+	bool has_lost;
+
+	if (!t->is_secure) {
+		return false;
+	}
+	if (SSL_session_reused(t->ssl) == 1) {
+		/* A key that has moved to `read_key_file` must not go on writing. */
+		return !cn_service_keys_keep(&keys->full, t->key_identity) &&
+		       !(t->is_read_only &&
+			       cn_service_keys_keep(&keys->read_only, t->key_identity));
+	}
+	enter(t);
+	has_lost = cn_tls_peer_has_lost_ca(t->ssl, keys->certificates.context);
+	ERR_clear_error();
+	leave(t);
+	return has_lost;
 }
 
 bool cn_tls_shares_no_algorithm(const struct cn_tls *t)

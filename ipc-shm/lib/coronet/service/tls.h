@@ -43,8 +43,9 @@ struct cn_tls {
 	bool is_secure;       /**< the handshake is complete */
 	bool is_read_only;    /**< the client has shown such a key */
 	bool has_offered_key; /**< the client has, whether or not the server knows that key */
-	bool has_data;        /**< has arrived, so the peer has accepted the handshake */
-	bool is_blocked;      /**< the socket had no room: wait until it is writable */
+	char key_identity[CN_SERVICE_KEY_IDENTITY]; /**< of the last key that OpenSSL has got */
+	bool has_data;   /**< has arrived, so the peer has accepted the handshake */
+	bool is_blocked; /**< the socket had no room: wait until it is writable */
 	bool has_sent;
 	bool has_heard; /**< the peer's host has answered; the owner clears it */
 	size_t budget;  /**< that the present call may still take from the socket [bytes] */
@@ -69,6 +70,15 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const
 
 /** @return whether a client's handshake was refused, and another offer may pass. @role owner */
 CN_MUST_CHECK bool cn_tls_next_offer(const struct cn_tls *t, struct cn_tls_offer *ret);
+
+/**
+ * Compares the key or the CA that the handshake has rested on with `keys` as they are now. It does
+ * no cryptography, so it can be asked of thousands of connections at once.
+ *
+ * @return whether that has gone, and the owner has to close the connection
+ * @role owner
+ */
+CN_MUST_CHECK bool cn_tls_has_lost_trust(const struct cn_tls *t);
 
 /** @return whether a server has found no common suite or group. @role owner */
 bool cn_tls_shares_no_algorithm(const struct cn_tls *t);

@@ -116,6 +116,37 @@ int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
 	return rc;
 }
 
+/** A CA is its name and its key, so one that is only renewed has not gone. */
+static bool trusts(const SSL_CTX *context, const X509 *ca)
+{
+	STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+
+	for (int i = 0; i < sk_X509_OBJECT_num(all); i++) {
+		const X509 *trusted = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
+
+		if (trusted != NULL && X509_subject_name_cmp(trusted, ca) == 0 &&
+			X509_PUBKEY_eq(X509_get_X509_PUBKEY(trusted), X509_get_X509_PUBKEY(ca)) ==
+				1) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool cn_tls_peer_has_lost_ca(const SSL *ssl, const SSL_CTX *present)
+{
+	const SSL_CTX *earlier = SSL_get_SSL_CTX(ssl);
+	STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
+
+	for (int i = 0; earlier != present && i < sk_X509_num(chain); i++) {
+		if (trusts(earlier, sk_X509_value(chain, i)) &&
+			!trusts(present, sk_X509_value(chain, i))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /** @return a predicate with a remedy for the usual errors; else NULL */
 static const char *usual_fault(int verify_error, bool is_client)
 {

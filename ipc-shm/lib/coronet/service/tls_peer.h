@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 
+struct ssl_ctx_st;
 struct ssl_st;
 struct x509_store_ctx_st;
 
@@ -32,6 +33,13 @@ CN_MUST_CHECK bool cn_tls_peer_expect(struct ssl_st *ssl, const char *host);
 /** Verifies the chain, and describes its holder. @return as X509_verify_cert() @role owner */
 int cn_tls_peer_verify(
 	struct ssl_st *ssl, struct x509_store_ctx_st *chain, struct cn_tls_peer *ret);
+
+/**
+ * @param present the context that new connections get
+ * @return whether it lacks a CA of the peer's chain that the handshake has trusted
+ * @role owner
+ */
+bool cn_tls_peer_has_lost_ca(const struct ssl_st *ssl, const struct ssl_ctx_st *present);
 
 /** Writes a predicate for `verify_error` into ret[cap]. @return ret @role any */
 const char *cn_tls_peer_fault(

@@ -2,7 +2,8 @@
 # apps/examples joins these files in this order, so their static names must differ.
 disk_sources = files('settings.h', 'record.h', 'witness.h', 'index.h', 'device.h', 'deferred.h',
   'volume.h', 'lookahead.h', 'freeze.h', 'staleness.h', 'copy.h', 'upgrade.h', 'server.h',
-  'condition.h', 'connection.h', 'settings.c', 'record.c', 'witness.c', 'index.c', 'device.c',
+  'condition.h', 'connection.h', 'privacy.h', 'privacy.c',
+  'settings.c', 'record.c', 'witness.c', 'index.c', 'device.c',
   'deferred.c', 'volume.c', 'lookahead.c', 'freeze.c', 'staleness.c', 'copy.c', 'upgrade.c',
   'server.c', 'condition.c', 'connection.c', 'plugin.c')
 dep_nbdkit = dependency('nbdkit', required: false)

@@ -4,6 +4,7 @@
 
 #include "apps/disk/deferred.h"
 #include "apps/disk/device.h"
+#include "apps/disk/privacy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -692,6 +693,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 	if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
 		cn_disk_exit(CN_EXIT_FAILED, "another process uses it; stop that one first");
 	}
+	cn_privacy_restrict(dir_fd);
 	*ret = cn_index_open(dir_fd);
 	len = open_volume();
 	open_direct();

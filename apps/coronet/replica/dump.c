@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static void print_data(const struct coronet_write *write)
@@ -230,6 +231,18 @@ static int follow(const struct cn_replica_args *args)
 	return CN_CMD_FAILED; /* main() reports a failure of the output */
 }
 
+/** The shell makes the file of `dump >FILE` readable by all, and the log holds every request. */
+static void make_output_private(void)
+{
+	struct stat st;
+
+	/* A file with contents is somebody's log. A file system without modes refuses. */
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == 0 &&
+		st.st_uid == geteuid()) {
+		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
+	}
+}
+
 int cn_replica_cmd_dump(const struct cn_replica_args *args)
 {
 	struct cn_offline dir;
@@ -243,6 +256,7 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args)
 					  "1042-9f86d081884c7d65, and neither --from nor --since");
 		return CN_CMD_USAGE;
 	}
+	make_output_private();
 	if (args->follow) {
 		return follow(args);
 	}

@@ -131,6 +131,7 @@ bool cn_mirror_open(
 		(!found->empty && !cn_mirror_check_group(dir, group))) {
 		return false;
 	}
+	cn_fs_posix_make_private(dir->fs);
 	cn_mirror_drop_next(dir);
 	options.read_only = false;
 	if (!open_copy(dir, dir->current, "", options)) {

@@ -76,6 +76,9 @@ CN_PUBLIC cs_error_t coronet_replica_create(const char *name, const char *direct
 	rc = rc == 0 ? create(fs, &options) : rc;
 	options.read_only = false;
 	rc = rc == 0 ? create(fs, &options) : rc;
+	if (rc == 0) {
+		cn_fs_posix_make_private(fs);
+	}
 	cn_fs_posix_close(fs);
 	errno = -rc;
 	switch (rc) {

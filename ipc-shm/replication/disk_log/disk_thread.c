@@ -192,6 +192,9 @@ static int start_all(struct cn_disk_thread *disk, const char *path,
 		return -errno;
 	}
 	rc = cn_store_open(disk->fs, options, text, &disk->store);
+	if (rc == 0) {
+		cn_fs_posix_make_private(disk->fs);
+	}
 	rc = rc < 0 ? rc : start(disk, &disk->requests, run_requests, "coronet-disk");
 	rc = rc < 0 ? rc : start(disk, &disk->maintenance, run_maintenance, "coronet-files");
 	if (rc == 0 && (cn_thread_placement_apply(disk->requests.thread) < 0 ||

@@ -94,6 +94,17 @@ struct cn_fs {
  */
 CN_MUST_CHECK int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret);
 
+/**
+ * Takes all rights of the group and of others from a directory and its replica's files, since those
+ * hold every request. Call it once the store has accepted the directory, so that a mistyped path
+ * changes nothing. Other files keep their mode, and so does a directory that is another user's, or
+ * sticky like /tmp.
+ *
+ * @param fs from cn_fs_posix_open()
+ * @role owner
+ */
+void cn_fs_posix_make_private(struct cn_fs *fs);
+
 /** Closes what cn_fs_posix_open() gave, or NULL. @role owner */
 void cn_fs_posix_close(struct cn_fs *fs);
 

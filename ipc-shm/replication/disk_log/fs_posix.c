@@ -2,6 +2,8 @@
 /* The store's file system on a real directory. */
 #include "ipc-shm/replication/disk_log/fs.h"
 
+#include "ipc-shm/replication/disk_log/format.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -115,7 +117,7 @@ static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
 	/* O_NONBLOCK: a FIFO with one of our names must not hang us. */
 	const int mode = O_CLOEXEC | O_NONBLOCK | (flags & CN_FS_WRITE ? O_RDWR : O_RDONLY) |
 			 (flags & CN_FS_CREATE ? O_CREAT | O_EXCL : 0);
-	const int file = openat(directory_of(fs), name, mode, 0640);
+	const int file = openat(directory_of(fs), name, mode, 0600);
 
 	if (file >= 0 && (flags & CN_FS_CREATE)) {
 		disable_copy_on_write(file);
@@ -299,7 +301,7 @@ static int sync_parent(int directory)
 /** @return a descriptor, or -errno */
 static int open_directory(const char *path, bool create)
 {
-	const bool is_new = create && mkdir(path, 0750) == 0;
+	const bool is_new = create && mkdir(path, 0700) == 0;
 	int directory;
 	int rc;
 
@@ -479,6 +481,44 @@ int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret)
 	}
 	*ret = &posix->fs;
 	return 0;
+}
+
+static void shut_out_others(int fd, const struct stat *st)
+{
+	/* A file system without modes refuses, as does another user's file. The replica runs on. */
+	if (st->st_mode & (S_IRWXG | S_IRWXO)) {
+		(void)fchmod(fd, st->st_mode & (S_ISGID | S_IRWXU));
+	}
+}
+
+static void make_file_private(void *context, const char *name)
+{
+	const int directory = directory_of(context);
+	uint64_t number;
+	struct stat st;
+	int file;
+
+	if (cn_format_parse_name(name, &number) == CN_FILE_FOREIGN ||
+		fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode)) {
+		return;
+	}
+	/* By a descriptor, so that a link which takes the file's place is not followed. */
+	file = openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (file >= 0) {
+		shut_out_others(file, &st);
+		(void)close(file);
+	}
+}
+
+void cn_fs_posix_make_private(struct cn_fs *fs)
+{
+	struct stat st;
+
+	if (fstat(directory_of(fs), &st) == 0 && st.st_uid == geteuid() &&
+		!(st.st_mode & S_ISVTX)) {
+		shut_out_others(directory_of(fs), &st);
+	}
+	(void)list(fs, make_file_private, fs); /* the loading reports a directory that fails */
 }
 
 void cn_fs_posix_close(struct cn_fs *fs)

@@ -33,6 +33,9 @@ int cn_offline_open(
 			ret->text, sizeof ret->text, "%s: it is empty; is its disk mounted?", path);
 		return -ENODATA;
 	}
+	if (!options->read_only) {
+		cn_fs_posix_make_private(ret->fs);
+	}
 	memcpy(ret->text, load.text, sizeof ret->text);
 	return 0;
 }

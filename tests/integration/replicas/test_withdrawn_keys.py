@@ -5,6 +5,7 @@ nobody, and ends no session. The manual's changes of a key and of the CA cost no
 
 import argparse
 import functools
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -13,11 +14,12 @@ import pki
 import vsrun
 from certified import RULES, Certified
 from chain import PATIENCE
-from checks import expect_equal, run_parts
+from checks import Void, expect, expect_equal, run_parts
 from commands import Command
 from lone_service import Probe
 
 OTHER_KEY, OTHER_CA = "another key", "is from no CA"
+LIFETIME_S = 5
 
 
 def new_key(g: Certified) -> str:
@@ -79,6 +81,24 @@ def replaced_ca(g: Certified) -> None:
     is_shut_out(writer, OTHER_CA)
     is_shut_out(reader, OTHER_CA)
     other.works().close()
+
+
+def expired(g: Certified) -> None:
+    """One of two clients has renewed its files in time. A stall may outlast the certificate."""
+    g.begin()
+    until = time.time() + LIFETIME_S
+    brief = g.issue("gateway", days=(-1, LIFETIME_S / pki.DAY))
+    files = {"cert": g.secret("cert", brief.chain),
+             "private_key": g.secret("private", brief.key_file.read_text())}
+    late, renewed = Probe(g, **g.files(brief)), Probe(g, **g.files(brief, **files))
+    lines = [client.next_line("its connect") for client in (late, renewed)]
+    if time.time() > until - 1:
+        raise Void(f"two connects have taken {LIFETIME_S - 1} s")
+    expect(all("success" in line for line in lines), str(lines))
+    g.secret("cert", g.gateway.chain)
+    g.secret("private", g.gateway.key_file.read_text())
+    is_shut_out(late, "has expired")
+    renewed.works().close()
 
 
 def replaced_at_the_client(g: Certified) -> None:
@@ -145,4 +165,4 @@ def main(args: argparse.Namespace, *parts: Callable[[Certified], None]) -> None:
 
 if __name__ == "__main__":
     main(vsrun.arguments(__doc__), orderly_changes, empty_files, replaced_keys, replaced_ca,
-         replaced_at_the_client)
+         expired, replaced_at_the_client)

@@ -152,6 +152,14 @@ static bool answer_probe(struct connection *c)
 	return true;
 }
 
+static void note_expiry(struct cn_service_listener *l, const struct cn_tls *t)
+{
+	if (t->peer.expires_at != 0 &&
+		(l->next_expiry == 0 || t->peer.expires_at < l->next_expiry)) {
+		l->next_expiry = t->peer.expires_at;
+	}
+}
+
 static void step_handshake(struct connection *c, uint32_t events)
 {
 	/* When thousands fail over at once, many give up in the port's backlog. */
@@ -166,6 +174,7 @@ static void step_handshake(struct connection *c, uint32_t events)
 	c->stage = c->tls.ssl == NULL || c->tls.is_secure ? OPEN : SHAKES_HANDS;
 	if (c->stage == OPEN) {
 		cn_listen_client_identify(&c->tls, &c->base);
+		note_expiry(listener_of(c), &c->tls);
 	}
 	/* The files may have changed since the handshake began. */
 	if (cn_tls_has_lost_trust(&c->tls)) {
@@ -257,17 +266,25 @@ static void report_handshakes(const struct cn_service_listener *l)
 }
 
 /**
- * A connection ends with its key or its CA, since its holder could otherwise write for ever. The
- * session stays: a client that has the new files resumes it, and any other is refused and logged.
+ * A connection ends with its key, its CA or its certificate's lifetime, since its holder could
+ * otherwise write for ever. The session stays: a client that has the new files resumes it, and any
+ * other is refused and logged.
  */
 static void follow_files(struct cn_service_listener *l, cn_ns now)
 {
 	const unsigned changes = cn_listen_keys_refresh(&l->keys, now);
+	const time_t date = time(NULL);
 
-	if (changes & CN_LISTEN_NEW_TRUST) {
+	if ((changes & CN_LISTEN_NEW_TRUST) || (l->next_expiry != 0 && date > l->next_expiry)) {
+		l->next_expiry = 0;
 		CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &l->server.all, all) {
-			if (cn_tls_has_lost_trust(&((struct connection *)c)->tls)) {
+			const struct cn_tls *t = &((struct connection *)c)->tls;
+
+			if (cn_tls_has_lost_trust(t) ||
+				(t->peer.expires_at != 0 && date > t->peer.expires_at)) {
 				cn_server_drop(c, false);
+			} else {
+				note_expiry(l, t);
 			}
 		}
 	}

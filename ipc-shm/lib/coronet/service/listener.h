@@ -17,6 +17,7 @@ struct cn_service_listener {
 	cn_ns paused_until; /**< and when it is tried again */
 	unsigned last_port; /**< at which one was accepted */
 	cn_ns polled_at;
+	time_t next_expiry;        /**< no connection's certificate expires before; 0: none does */
 	struct cn_list handshakes; /**< connections whose next step can be done, in this order */
 	struct cn_listen_keys keys;
 	char loopback[80]; /**< `listen`, if only this host can reach it though it has a name */

@@ -98,6 +98,13 @@ static void find_replica_host(X509 *client, const X509 *replica, struct cn_tls_p
 	GENERAL_NAMES_free(hosts);
 }
 
+static time_t expiry_of(const X509 *certificate)
+{
+	struct tm tm;
+
+	return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &tm) == 1 ? timegm(&tm) : 0;
+}
+
 int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
 {
 	X509 *certificate = X509_STORE_CTX_get0_cert(chain);
@@ -111,6 +118,7 @@ int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
 	if (SSL_is_server(ssl) && rc > 0) {
 		/* `openssl req -x509` makes a CA unless it is told otherwise. */
 		ret->is_ca = X509_check_ca(certificate) != 0;
+		ret->expires_at = expiry_of(certificate);
 		find_replica_host(certificate, SSL_get_certificate(ssl), ret);
 	}
 	return rc;

@@ -10,6 +10,7 @@
 #include "rings/base/bits.h"
 
 #include <stdbool.h>
+#include <time.h>
 
 struct ssl_ctx_st;
 struct ssl_st;
@@ -24,6 +25,7 @@ struct cn_tls_peer {
 	size_t name_len;                    /**< of all of that [bytes] */
 	const char *name_fault; /**< why that name is no identity, as a predicate; or NULL */
 	bool is_ca;             /**< so its holder can issue any name, also a replica's */
+	time_t expires_at;      /**< its own certificate, if that is accepted; else 0 */
 	char replica_host[48];  /**< at which others would take it for this replica; or empty */
 };
 

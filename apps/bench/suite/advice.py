@@ -10,7 +10,7 @@ from baseline import Row
 
 KEYS = ("kind", "seen", "setting", "price")
 TITLES = {"polling": "Polling", "pinning": "Pinning", "gcm": "AES-GCM", "hugepages": "Hugepages",
-          "jumbo_frames": "Jumbo frames"}
+          "jumbo_frames": "Jumbo frames", "patience": "Fast failover"}
 HEADING = "What would make this cluster faster"
 
 

@@ -7,7 +7,6 @@
 #include "apps/coronetd/device_wait.h"
 #include "apps/coronetd/options.h"
 #include "apps/coronetd/process_name.h"
-#include "apps/coronetd/state_import.h"
 #include "apps/coronetd/version.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/engines/loader.h"
@@ -119,11 +118,10 @@ static const char *pid_file_of(struct daemon *d)
 }
 
 /** The steps between the opening of the log and that of the planes. */
-static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t errlen)
+static void prepare(const struct daemon *d)
 {
 	const struct cn_conf *c = &d->loaded.conf;
 	char why[256];
-	int rc = 0;
 
 	for (size_t i = 0; i < d->loaded.diags.n; i++) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING, "Configuration: %s", d->loaded.diags.d[i].text);
@@ -137,19 +135,6 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 			"daemon. Choose another file with -l.",
 			why);
 	}
-	if (c->builtin_state_dir != NULL) {
-		rc = cn_state_import(c->builtin_state_dir, c->state_dir, c->nodes[c->local].nodeid);
-	}
-	if (rc < 0) {
-		(void)snprintf(errbuf, errlen, "the state in %s cannot be copied to %s: %s",
-			c->builtin_state_dir, c->state_dir, strerrordesc_np(-rc));
-		return CN_EXIT_STATE_DIR;
-	}
-	if (rc > 0) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Copied the state in %s to %s (STATE_DIRECTORY).",
-			c->builtin_state_dir, c->state_dir);
-	}
-	return CN_EXIT_OK;
 }
 
 /** Corosync takes a second to exit, and its peers' links then come up as much as a second after the
@@ -197,15 +182,13 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
 		cn_version_text(), d->loaded.conf.nodes[d->loaded.conf.local].nodeid,
 		d->loaded.conf.file);
-	status = prepare(d, errbuf, errlen);
-	if (status == CN_EXIT_OK) {
-		/* Pacemaker's test lab waits for this line, and for the one on unloading. */
-		if (d->is_corosync) {
-			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Initializing transport.");
-		}
-		cc.follows_crash = cn_daemonize_follows_crash();
-		status = cn_control_open(&cc, &control, errbuf, errlen);
+	prepare(d);
+	/* Pacemaker's test lab waits for this line, and for the one on unloading. */
+	if (d->is_corosync) {
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Initializing transport.");
 	}
+	cc.follows_crash = cn_daemonize_follows_crash();
+	status = cn_control_open(&cc, &control, errbuf, errlen);
 	if (status == CN_EXIT_OK) {
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();

@@ -24,7 +24,8 @@ void cn_conf_fini(struct cn_conf *c)
 	}
 	free(c->file);
 	free(c->state_dir);
-	free(c->builtin_state_dir);
+	free(c->former_state_dirs[0]);
+	free(c->former_state_dirs[1]);
 	free(c->totem.cluster_name);
 	free(c->totem.crypto_cipher);
 	free(c->totem.crypto_hash);

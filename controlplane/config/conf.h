@@ -209,9 +209,12 @@ struct cn_conf_dpdk {
 
 /** A whole configuration. */
 struct cn_conf {
-	char *file;              /**< where it came from */
-	char *state_dir;         /**< directory for ring id files; always set */
-	char *builtin_state_dir; /**< the default that STATE_DIRECTORY has replaced; or NULL */
+	char *file;      /**< where it came from */
+	char *state_dir; /**< directory for ring id files; always set */
+	/** Defaults under which the node may have run before; NULL if system.state_dir is set. */
+	char *former_state_dirs[2];
+	/** Where Corosync's files are taken from and copied back to; static. NULL: nowhere. */
+	const char *corosync_state_dir;
 	struct cn_conf_totem totem;
 	struct cn_conf_detector detector;
 	struct cn_conf_knet knet;

@@ -25,6 +25,7 @@ config_src = files(
   'conf_reload.c',
   'parse/conf_scan.c',
   'parse/conf_text.c',
+  'apply/conf_state_dir.c',
   'apply/conf_timers.c',
   'apply/conf_watch.c',
   'parse/conf_tree.c',

@@ -1,14 +1,39 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the control loop does about the files that it has written for it: passes the ring number's
- * results to membership, and reports log files and flight recorder dumps that fail.
+ * What the control loop does about the files that it has written for it: imports them, passes the
+ * ring number's results to membership, and reports log files and flight recorder dumps that fail.
  */
 #include "controlplane/host/control_internal.h"
 
 #include "controlplane/engines/ring_storage.h"
 #include "controlplane/log/log.h"
+#include "controlplane/storage/state_import.h"
 
 #include <stdio.h>
+#include <string.h>
+
+bool cn_control_import_state(const struct cn_conf *conf, char *errbuf, size_t errlen)
+{
+	const char *const sources[] = {
+		conf->corosync_state_dir, conf->former_state_dirs[0], conf->former_state_dirs[1]};
+	const uint32_t node = conf->nodes[conf->local].nodeid;
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(sources); i++) {
+		int rc =
+			sources[i] != NULL ? cn_state_import(sources[i], conf->state_dir, node) : 0;
+
+		if (rc < 0) {
+			(void)snprintf(errbuf, errlen, "the state in %s cannot be copied to %s: %s",
+				sources[i], conf->state_dir, strerrordesc_np(-rc));
+			return false;
+		}
+		if (rc > 0) {
+			cn_log(CN_LOG_MAIN, LOG_NOTICE, "Copied the state in %s to %s.", sources[i],
+				conf->state_dir);
+		}
+	}
+	return true;
+}
 
 void cn_control_ring_id_poll(struct cn_control *c)
 {

@@ -233,6 +233,9 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	if (c->conf.guest == NULL) {
 		allow_descriptors();
 	}
+	if (!cn_control_import_state(conf, errbuf, errlen)) {
+		return CN_EXIT_STATE_DIR;
+	}
 	rc = open_descriptors(c);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "event loop: %s", strerrordesc_np(-rc));
@@ -260,9 +263,10 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 		return status;
 	}
 	cn_control_keys_engines(c);
-	c->store = cn_ring_id_store_open(
-		&(struct cn_ring_id_store_conf){
-			.dir = conf->state_dir, .node = c->planes.totem.me, .keys = pc.keys},
+	c->store = cn_ring_id_store_open(&(struct cn_ring_id_store_conf){.dir = conf->state_dir,
+						 .corosync_dir = conf->corosync_state_dir,
+						 .node = c->planes.totem.me,
+						 .keys = pc.keys},
 		&ring_seq, errbuf, errlen);
 	if (c->store == NULL) {
 		return CN_EXIT_RINGID;

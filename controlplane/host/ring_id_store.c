@@ -7,6 +7,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/storage/file_health.h"
 #include "controlplane/storage/number_store.h"
+#include "controlplane/storage/state_import.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,7 +29,35 @@ struct cn_ring_id_store {
 	struct number starts;
 	struct cn_file_health dir; /**< full, so that the ring number is overwritten in place */
 	cn_ns deadline;            /**< of the ring number's write, or for the next attempt */
+	bool copies_to_corosync;
 };
+
+/** What the ring number's thread needs for Corosync's copy. It may outlive the store. */
+struct corosync_copy {
+	char from[PATH_MAX];
+	const char *to;
+	uint32_t node;
+};
+
+/** @role helper */
+static void copy_to_corosync(void *arg)
+{
+	const struct corosync_copy *copy = arg;
+
+	cn_state_import_to_corosync(copy->from, copy->to, copy->node);
+}
+
+static void keep_corosync_copy(struct cn_ring_id_store *s, const struct cn_ring_id_store_conf *conf)
+{
+	struct corosync_copy *copy = conf->corosync_dir != NULL ? malloc(sizeof *copy) : NULL;
+
+	if (copy != NULL) {
+		*copy = (struct corosync_copy){.to = conf->corosync_dir, .node = conf->node};
+		(void)snprintf(copy->from, sizeof copy->from, "%s", conf->dir);
+		cn_number_store_after_write(s->ring.store, copy_to_corosync, copy);
+		s->copies_to_corosync = true;
+	}
+}
 
 static void begin_write(struct number *n)
 {
@@ -99,6 +128,7 @@ struct cn_ring_id_store *cn_ring_id_store_open(
 		cn_ring_id_store_close(s);
 		return NULL;
 	}
+	keep_corosync_copy(s, conf);
 	s->dir = (struct cn_file_health){.keys = conf->keys,
 		.log = cn_log_text,
 		.name = "state_dir",
@@ -118,7 +148,8 @@ void cn_ring_id_store_close(struct cn_ring_id_store *s)
 	if (s == NULL) {
 		return;
 	}
-	if (s->ring.health.error != 0 && !s->ring.pending) {
+	/* Corosync's directory may have been purged since the last write. */
+	if ((s->ring.health.error != 0 || s->copies_to_corosync) && !s->ring.pending) {
 		begin_write(&s->ring);
 	}
 	cn_number_store_close(s->ring.store);

@@ -21,7 +21,8 @@ struct cn_ring_id_store;
 
 /** Where the files are, and where their faults are published. */
 struct cn_ring_id_store_conf {
-	const char *dir; /**< the state directory */
+	const char *dir;          /**< the state directory */
+	const char *corosync_dir; /**< static; gets a copy of each ring id. NULL: none */
 	uint32_t node;
 	struct cn_map *keys; /**< outlives the store */
 };

@@ -27,6 +27,8 @@ struct cn_number_store {
 	char path[PATH_MAX];
 	uint32_t size; /**< of the number in the file [bytes] */
 	int eventfd;
+	void (*after_write)(void *arg);
+	void *after_write_arg;
 	struct cn_writer_thread writer;
 	/* under the lock */
 	uint64_t want; /**< number to be written */
@@ -70,6 +72,9 @@ static void write_pending(void *arg)
 		return;
 	}
 	rc = write_file(s, v);
+	if (rc == 0 && s->after_write != NULL) {
+		s->after_write(s->after_write_arg);
+	}
 	cn_writer_thread_lock(&s->writer);
 	s->has_result = true;
 	s->result = v;
@@ -137,6 +142,12 @@ int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 	return 0;
 }
 
+void cn_number_store_after_write(struct cn_number_store *s, void (*fn)(void *arg), void *arg)
+{
+	s->after_write = fn;
+	s->after_write_arg = arg;
+}
+
 void cn_number_store_close(struct cn_number_store *s)
 {
 	if (s == NULL) {
@@ -146,6 +157,7 @@ void cn_number_store_close(struct cn_number_store *s)
 		return;
 	}
 	(void)close(s->eventfd);
+	free(s->after_write_arg);
 	free(s);
 }
 

@@ -28,6 +28,15 @@ struct cn_number_store;
 CN_MUST_CHECK int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 	struct cn_number_store **ret, uint64_t *ret_value);
 
+/**
+ * Has the store's thread call fn after each successful write, before its result is known. Only
+ * before the first cn_number_store_write().
+ *
+ * @param arg from malloc(); the store's now
+ * @role control, at start
+ */
+void cn_number_store_after_write(struct cn_number_store *s, void (*fn)(void *arg), void *arg);
+
 /** Waits up to 5 s for the write under way, ends the thread. NULL is fine. @role control */
 void cn_number_store_close(struct cn_number_store *s);
 

@@ -24,11 +24,12 @@ divert()
 protect()
 {
 	divert --add
-	if [ -d /var/lib/corosync ] && [ ! -L /var/lib/corosync ] && [ ! -e /var/lib/coronet ] &&
-		! mountpoint -q /var/lib/corosync; then
-		mv /var/lib/corosync /var/lib/coronet
-	fi
 	mkdir -p /var/lib/coronet
+	if [ -d /var/lib/corosync ] && [ ! -L /var/lib/corosync ] &&
+		! mountpoint -q /var/lib/corosync; then
+		cp -a -u /var/lib/corosync/. /var/lib/coronet/
+		rm -r /var/lib/corosync
+	fi
 	[ -e /var/lib/corosync ] || ln -sfn coronet /var/lib/corosync
 }
 
@@ -37,11 +38,10 @@ unprotect()
 	if [ "$(readlink /var/lib/corosync)" = coronet ]; then
 		rm /var/lib/corosync
 	fi
-	if [ -d /var/lib/coronet ] && [ -e /var/lib/corosync ]; then
-		cp -a /var/lib/coronet/. /var/lib/corosync/
-		rm -r /var/lib/coronet
-	elif [ -d /var/lib/coronet ]; then
-		mv -T /var/lib/coronet /var/lib/corosync
+	# coronetd goes on using its own directory.
+	if [ -d /var/lib/coronet ]; then
+		mkdir -p /var/lib/corosync
+		find /var/lib/coronet/ -maxdepth 1 -type f -exec cp -a -u -t /var/lib/corosync/ {} +
 	fi
 	divert --remove
 }

@@ -321,7 +321,7 @@ coronet.Client("127.0.0.1:1", cleartext=True, connect_timeout=0.1)'""")
         self.swap("install --purge corosync coronet-", "corosync")
         expect_equal("what is left",
                      self.alpha.run("dpkg-divert --list 'coro*'; find /var/lib -name 'coronet*'"),
-                     "")
+                     "/var/lib/coronet")
         check_resource(self.alpha)
 
     def beside_corosync(self):

@@ -175,7 +175,7 @@ def container(g, build, device):
               *shlex.split(options.replace("\\\n", " ").replace("/dev/vfio/42", "/dev/vfio/"
                                                                 + group.strip())),
               "--rootfs", "/run/image"]
-    g.run(["sh", "-c", "mkdir -p /run/image /etc/corosync /var/lib/corosync /run/coronet; "
+    g.run(["sh", "-c", "mkdir -p /run/image /etc/corosync /var/lib/coronet /run/coronet; "
                        "mountpoint -q /run/image || mount --bind / /run/image"])
     write_conf(g, Case("", "", "", "", device=device, hugepages="yes", system={"sched_rr": "yes"}))
     found = g.run([*podman, *doctor_argv(build)], check=False, timeout=PATIENCE_S).text

@@ -14,6 +14,7 @@
 #include "controlplane/config/apply/conf_local.h"
 #include "controlplane/config/apply/conf_logging.h"
 #include "controlplane/config/apply/conf_nodes.h"
+#include "controlplane/config/apply/conf_state_dir.h"
 #include "controlplane/config/apply/conf_timers.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
@@ -25,8 +26,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Where Corosync keeps its ring ids; the same files serve both programs. */
-#define STATE_DIR "/var/lib/corosync"
 /* A longer packet cannot be sent; in a shorter one not even a small message has room [bytes]. */
 #define NETMTU_MAX CN_FRAME_MAX
 #define NETMTU_MIN (CN_FRAME_MCAST_MIN + CN_FRAME_ENCAPSULATION)
@@ -92,32 +91,6 @@ static int totem(struct cn_conf_job *j)
 	return cn_conf_crypto_apply(j);
 }
 
-/* The file, else the first directory that systemd passes, else the built-in one. */
-static int state_dir(struct cn_conf_job *j)
-{
-	struct cn_conf *c = j->c;
-	char dir[PATH_MAX] = STATE_DIR;
-	const char *run = j->e->runtime_dir;
-	const char *passed = j->e->state_dirs != NULL ? j->e->state_dirs : "";
-	int passed_len = (int)strcspn(passed, ":");
-
-	if (c->system.state_dir != NULL) {
-		return cn_conf_string(&c->state_dir, c->system.state_dir);
-	}
-	if (run != NULL || !j->e->root) {
-		(void)snprintf(
-			dir, sizeof dir, "%s/state", run != NULL ? run : CN_CONF_RUNTIME_DIR);
-	}
-	if (passed_len != 0) {
-		int err = cn_conf_string(&c->builtin_state_dir, dir);
-		if (err != 0) {
-			return err;
-		}
-		(void)snprintf(dir, sizeof dir, "%.*s", passed_len, passed);
-	}
-	return cn_conf_string(&c->state_dir, dir);
-}
-
 static int system_section(struct cn_conf_job *j)
 {
 	struct cn_conf *c = j->c;
@@ -139,7 +112,7 @@ static int system_section(struct cn_conf_job *j)
 				c->system.priority);
 		}
 	}
-	return state_dir(j);
+	return cn_conf_state_dir_apply(j);
 }
 
 static int add_id(uint32_t **ids, size_t *n, uint32_t id)

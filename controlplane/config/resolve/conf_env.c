@@ -10,6 +10,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <ifaddrs.h>
 #include <netdb.h>
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -256,6 +258,15 @@ int cn_conf_env_nodeid(const char *text, uint32_t *ret)
 	return 0;
 }
 
+static bool mounts_corosync_state(void)
+{
+	struct statx st;
+
+	return access(CN_CONF_STATE_DIR, F_OK) != 0 &&
+	       statx(AT_FDCWD, CN_CONF_COROSYNC_STATE_DIR, 0, 0, &st) == 0 &&
+	       (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 {
 	struct host *h = calloc(1, sizeof *h);
@@ -266,6 +277,7 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 		.root = geteuid() == 0,
 		.runtime_dir = secure_getenv("CORONET_RUNTIME_DIR"),
 		.state_dirs = secure_getenv("STATE_DIRECTORY"),
+		.mounts_corosync_state = mounts_corosync_state(),
 		.resolve = sys_resolve,
 		.reverse = sys_reverse,
 		.user = sys_user,

@@ -11,6 +11,9 @@
 
 /** Directory of sockets and run-time files unless CORONET_RUNTIME_DIR says otherwise. */
 #define CN_CONF_RUNTIME_DIR "/run/coronet"
+/** The state directory of root's daemon, and that of Corosync. */
+#define CN_CONF_STATE_DIR          "/var/lib/coronet"
+#define CN_CONF_COROSYNC_STATE_DIR "/var/lib/corosync"
 
 struct cn_conf_job;
 
@@ -23,6 +26,9 @@ struct cn_conf_env {
 	const char *state_dirs;  /**< STATE_DIRECTORY, a list with colons; or NULL */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
+	/** Corosync's state directory is a mount point, and ours does not exist. So it is a
+	 * container's volume, and any other place would end with the container. */
+	bool mounts_corosync_state;
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
 	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */
 	size_t n_addrs;

@@ -503,7 +503,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		CONF(system.allow_knet_handle_fallback), .deflt = "no",
 		.help = "No effect: knet needs no privileges here."},
 	{"system.state_dir", STR, RESTART, CONF(system.state_dir),
-		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/corosync, or `state` "
+		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/coronet, or `state` "
 			     "in the runtime directory if that is set or the daemon is not root",
 		.help = "Directory for data that must survive the daemon's end."},
 	/* Ipc. */

@@ -216,7 +216,7 @@ static const struct apply_case cases[] = {
 	/* system, users */
 	{TOTEM(UDPU) ONE, -1,
 		"system.sched_rr=yes system.move_to_root_cgroup=auto system.priority= "
-		"system.state_dir=/var/lib/corosync"},
+		"system.state_dir=/var/lib/coronet"},
 	{TOTEM(UDPU) ONE "system {\npriority: -20\nstate_dir: /x\n}\n", -1,
 		"system.priority=-20 system.state_dir=/x"},
 	{TOTEM(UDPU) ONE "system {\npriority: -21\n}\n", 12, "from -20 to 19, max or min"},
@@ -468,7 +468,7 @@ static void cn_conf_apply__state_dir__below_runtime_directory_unless_written(voi
 		const char *system;
 		const char *dir;
 	} hosts[] = {
-		{NULL, true, "", "/var/lib/corosync"},
+		{NULL, true, "", "/var/lib/coronet"},
 		{NULL, false, "", CN_CONF_RUNTIME_DIR "/state"},
 		{"/r", true, "", "/r/state"},
 		{"/r", false, "", "/r/state"},

@@ -3,7 +3,7 @@
  * Copies state files between two directories. Each copy is synced and renamed into place, and the
  * ring id comes last, because it marks the import as done.
  */
-#include "apps/coronetd/state_import.h"
+#include "controlplane/storage/state_import.h"
 
 #include "rings/base/descriptor.h"
 
@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define TEMP  "import.tmp"
@@ -66,9 +67,19 @@ static int copy(int from, int to, const char *name)
 	return rc;
 }
 
-static int copy_if_missing(int from, int to, const char *name)
+/** A daemon rewrites its shared keys at each start, so the later file is that of the last run. */
+static int copy_if_newer(int from, int to, const char *name)
 {
-	return faccessat(to, name, F_OK, 0) == 0 ? 0 : copy(from, to, name);
+	struct stat theirs;
+	struct stat ours;
+
+	if (fstatat(from, name, &theirs, 0) == 0 && fstatat(to, name, &ours, 0) == 0 &&
+		(theirs.st_mtim.tv_sec != ours.st_mtim.tv_sec
+				? theirs.st_mtim.tv_sec < ours.st_mtim.tv_sec
+				: theirs.st_mtim.tv_nsec <= ours.st_mtim.tv_nsec)) {
+		return 0;
+	}
+	return copy(from, to, name);
 }
 
 static bool is_higher(int from, int to, const char *name)
@@ -76,7 +87,7 @@ static bool is_higher(int from, int to, const char *name)
 	return read_number(from, name) > read_number(to, name);
 }
 
-static int import(int from, int to, uint32_t nodeid)
+static int import(int from, int to, uint32_t nodeid, bool is_for_corosync)
 {
 	char ring_id[32];
 	char starts[32];
@@ -85,23 +96,23 @@ static int import(int from, int to, uint32_t nodeid)
 	(void)snprintf(ring_id, sizeof ring_id, "ringid_%u", nodeid);
 	(void)snprintf(starts, sizeof starts, "starts_%u", nodeid);
 	(void)snprintf(keys, sizeof keys, "shared_keys_%u", nodeid);
-	if (!is_higher(from, to, ring_id)) {
+	if (!is_for_corosync && !is_higher(from, to, ring_id)) {
 		return 0;
 	}
-	int rc = copy_if_missing(from, to, keys);
+	int rc = is_for_corosync ? 0 : copy_if_newer(from, to, keys);
 	if (rc == 0) {
-		rc = copy_if_missing(from, to, "ev_tracking");
+		rc = copy_if_newer(from, to, "ev_tracking");
 	}
-	if (rc == 0 && is_higher(from, to, starts)) {
+	if (rc == 0 && !is_for_corosync && is_higher(from, to, starts)) {
 		rc = copy(from, to, starts);
 	}
-	if (rc == 0) {
+	if (rc == 0 && is_higher(from, to, ring_id)) {
 		rc = copy(from, to, ring_id);
 	}
 	return rc == 0 ? 1 : rc;
 }
 
-int cn_state_import(const char *from, const char *to, uint32_t nodeid)
+static int transfer(const char *from, const char *to, uint32_t nodeid, bool is_for_corosync)
 {
 	int from_fd = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -109,8 +120,19 @@ int cn_state_import(const char *from, const char *to, uint32_t nodeid)
 		return 0; /* no daemon of this user has kept state there */
 	}
 	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, nodeid);
+	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, nodeid, is_for_corosync);
 	cn_descriptor_close(&to_fd);
 	(void)close(from_fd);
 	return rc;
+}
+
+int cn_state_import(const char *from, const char *to, uint32_t nodeid)
+{
+	return transfer(from, to, nodeid, false);
+}
+
+void cn_state_import_to_corosync(const char *from, const char *to, uint32_t nodeid)
+{
+	(void)mkdir(to, 0755); /* a purge has deleted it */
+	(void)transfer(from, to, nodeid, true);
 }

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Where a node keeps its ring id and shared keys if its file names no directory: they survive a
+purge of the package corosync, and the end of a container."""
+
+import os
+import re
+import shutil
+import sys
+from pathlib import Path
+
+import netns
+import vsrun
+from checks import expect, expect_equal, expect_kept
+from keys_ring import OK, Ring
+
+BLUE = b"blue".hex()
+
+
+class Unconfigured(netns.Coronet):
+    """A node without system.state_dir, and with these variables in place of a runtime directory."""
+
+    variables = {}
+
+    def conf(self, _node, text):
+        return re.sub(r"\tstate_dir: .*\n", "", text)
+
+    def env(self, _node):
+        return {"LD_LIBRARY_PATH": self.libdir, **self.variables}
+
+
+class Host(Ring):
+    """One node with a /var/lib and a /run of its own."""
+
+    def __init__(self, args, **variables):
+        self.kind = Unconfigured.of_build(args.build)
+        self.kind.variables = variables
+        super().__init__(args, kinds={1: self.kind}, own=("/var/lib",))
+
+    def path(self, inside):
+        return Path(f"/proc/{self.nodes[1].holder.pid}/root{inside}")
+
+    def ring_id(self, folder):
+        return int.from_bytes(self.path(f"{folder}/ringid_1").read_bytes(), sys.byteorder)
+
+    def up(self):
+        """Starts the node, and returns its ring's number."""
+        self.start()
+        return self.wait_ring([1])[1]["seq"]
+
+    def paint(self, colour="blue"):
+        expect_equal("set", self.must(1, "set", "shared.colour", colour), OK)
+
+    def resumes(self, ring, colour=BLUE):
+        """Starts the node, which must have its key and a higher ring number. Returns that."""
+        now = self.up()
+        expect_kept("the shared key is there", colour in self.dump(1), True)
+        expect_kept(f"ring {now} follows ring {ring}", now > ring, True)
+        return now
+
+
+def unit_directory(args):
+    """What systemd passes to the daemon of the package coronet."""
+    unit = Path(args.build, "apps/coronetd/coronetd.service").read_text("utf-8")
+    return "/var/lib/" + re.search(r"(?m)^StateDirectory=(\S+)", unit)[1]
+
+
+def purge(args, **variables):
+    """The state begins in Corosync's directory, whose package is then purged under the daemon."""
+    with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.kind.variables = variables
+        ring = h.resumes(ring)
+        h.kill(1)
+        expect(h.ring_id("/var/lib/corosync") >= ring, "Corosync would reuse a ring id")
+        ring = h.resumes(ring)
+        shutil.rmtree(h.path("/var/lib/corosync"))
+        h.stop()
+        ring = h.resumes(ring)
+        shutil.rmtree(h.path("/var/lib/corosync"))
+        h.stop()
+        expect_equal("Corosync's files", os.listdir(h.path("/var/lib/corosync")), ["ringid_1"])
+        expect(h.ring_id("/var/lib/corosync") >= ring, "Corosync would reuse a ring id")
+
+
+def back_and_forth(args):
+    """Corosync runs in between, beside the stale keys that were imported from its directory."""
+    with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.kind.variables = {}
+        h.resumes(ring)
+        h.paint("green")
+        h.stop()
+        ring = h.ring_id("/var/lib/corosync") + 5000
+        h.path("/var/lib/corosync/ringid_1").write_bytes(ring.to_bytes(8, sys.byteorder))
+        h.resumes(ring, b"green".hex())
+
+
+def container(args):
+    """Only /var/lib/corosync is a volume."""
+    with Host(args) as h:
+        h.path("/var/lib/corosync").mkdir()
+        h.run(1, ["mount", "--bind", h.nodes[1].state_dir, "/var/lib/corosync"])
+        ring = h.up()
+        h.paint()
+        h.stop()
+        shutil.rmtree(h.path("/var/lib/coronet"), ignore_errors=True)
+        h.resumes(ring)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [
+        ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
+        ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container)])

@@ -101,7 +101,8 @@ static enum cn_exit_status make_directories(struct daemon *d)
 	}
 	rc = cn_durable_file_directory(d->loaded.conf.state_dir);
 	if (rc != 0) {
-		(void)fprintf(stderr, "coronetd: state directory %s: %s\n",
+		(void)fprintf(stderr,
+			"coronetd: state directory %s: %s" CN_CONF_STATE_DIR_REMEDY "\n",
 			d->loaded.conf.state_dir, strerrordesc_np(-rc));
 		return CN_EXIT_STATE_DIR;
 	}

@@ -68,9 +68,9 @@ static cs_error_t load(struct cn_control_thread *t)
 		if (t->options.node_id != 0) {
 			t->loaded.env.nodeid = t->options.node_id;
 		}
-		/* In the environment these two name a daemon's directory and the application's. */
+		/* In the environment, this names a daemon's directory. */
 		t->loaded.env.runtime_dir = t->options.runtime_dir;
-		t->loaded.env.state_dirs = NULL;
+		t->loaded.env.is_embedded = true;
 		t->loaded.env.is_daemon = true;
 		t->loaded.env.check = cn_preflight_embedded;
 		cn_secret_wipe_on_fork();
@@ -92,13 +92,14 @@ static cs_error_t load(struct cn_control_thread *t)
 	return rc == 0 ? CS_OK : CS_ERR_INVALID_PARAM;
 }
 
-static bool make_directory(struct cn_control_thread *t, const char *what, const char *path)
+static bool make_directory(
+	struct cn_control_thread *t, const char *what, const char *path, const char *remedy)
 {
 	int rc = path != NULL ? cn_durable_file_directory(path) : 0;
 
 	if (rc != 0) {
-		(void)snprintf(t->error, sizeof t->error, "%s directory %s: %s", what, path,
-			strerrordesc_np(-rc));
+		(void)snprintf(t->error, sizeof t->error, "%s directory %s: %s%s", what, path,
+			strerrordesc_np(-rc), remedy);
 	}
 	return rc == 0;
 }
@@ -117,8 +118,8 @@ static cs_error_t build(struct cn_control_thread *t, struct cn_control **ret)
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
 		VERSION " (embedded)", t->loaded.conf.nodes[t->loaded.conf.local].nodeid,
 		t->loaded.conf.file);
-	if (!make_directory(t, "runtime", t->options.runtime_dir) ||
-		!make_directory(t, "state", t->loaded.conf.state_dir) ||
+	if (!make_directory(t, "runtime", t->options.runtime_dir, "") ||
+		!make_directory(t, "state", t->loaded.conf.state_dir, CN_CONF_STATE_DIR_REMEDY) ||
 		cn_control_open(&cc, ret, t->error, sizeof t->error) != CN_EXIT_OK) {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "%s", t->error);
 		return CS_ERR_INIT;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Where a node keeps its ring id and shared keys if its file names no directory: they survive a
-purge of the package corosync, and the end of a container."""
+purge of the package corosync, the end of a container, and a reboot."""
 
 import os
 import re
@@ -112,7 +112,27 @@ def container(args):
         h.resumes(ring)
 
 
+def reboot(args, is_embedded=True, **variables):
+    """The runtime directory lies in /run, and at first holds the state too."""
+    with Host(args, CORONET_RUNTIME_DIR="/run/orders", **variables) as h:
+        if is_embedded:
+            h.kind.daemon = os.path.join(args.build, "tests", "integration", "embedded_node")
+        conf = h.conf(h.nodes[1])
+        h.set_conf(1, conf.replace(h.nodes[1].state_dir, "/run/orders/state"))
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.set_conf(1, h.kind.conf(h.nodes[1], conf))
+        ring = h.resumes(ring)
+        h.stop()
+        shutil.rmtree(h.path("/run/orders"))
+        h.resumes(ring)
+        return re.search(r"Copied the state in \S+ to (\S+)\.", h.log_text(1))[1]
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
-        ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container)])
+        ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container),
+        ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
+        ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

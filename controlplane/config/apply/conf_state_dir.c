@@ -6,21 +6,84 @@
 #include <stdio.h>
 #include <string.h>
 
-/** Writes a directory beside Corosync's, whose package deletes that one when it is purged. */
-static void choose_builtin(const struct cn_conf_env *e, const char *old, char ret[PATH_MAX])
-{
-	const bool is_old = e->runtime_dir != NULL || !e->root || e->mounts_corosync_state;
+/** Any path that is cut to this length is still too long for the kernel, which then says so. */
+#define TEXT_MAX (2 * PATH_MAX)
 
-	(void)snprintf(ret, PATH_MAX, "%s", is_old ? old : CN_CONF_STATE_DIR);
+static bool is_below(const char *path, const char *folder)
+{
+	const size_t len = strlen(folder);
+
+	return strncmp(path, folder, len) == 0 && (path[len] == '/' || path[len] == '\0');
+}
+
+/** Does a reboot empty this directory? A daemon in /tmp is a trial, and takes its state along. */
+static bool is_volatile(const struct cn_conf_env *e, const char *dir)
+{
+	return is_below(dir, "/run") || is_below(dir, "/var/run") || is_below(dir, "/dev/shm") ||
+	       (e->is_embedded && is_below(dir, "/tmp"));
+}
+
+/** Nodes of different clusters can have one id, so each runtime directory has a folder of its own:
+ * /run/orders has run-orders. */
+static void append_name(const struct cn_conf_env *e, char dir[TEXT_MAX])
+{
+	size_t len = strlen(dir);
+	char separator = '/';
+
+	for (const char *c = e->runtime_dir; c != NULL && *c != '\0' && len + 2 < TEXT_MAX; c++) {
+		if (*c != '/') {
+			if (c == e->runtime_dir || c[-1] == '/') {
+				dir[len++] = separator;
+				separator = '-';
+			}
+			dir[len++] = *c;
+		}
+	}
+	dir[len] = '\0';
+}
+
+/** The default of a node without STATE_DIRECTORY. @param old the runtime directory's, or
+ * Corosync's */
+static void choose_builtin(const struct cn_conf_env *e, const char *old, char ret[TEXT_MAX])
+{
+	const bool is_corosyncs = e->root && e->runtime_dir == NULL;
+
+	if (is_corosyncs ? e->mounts_corosync_state : !is_volatile(e, old)) {
+		(void)snprintf(ret, TEXT_MAX, "%s", old);
+		return;
+	}
+	if (!e->root && e->state_home != NULL && e->state_home[0] == '/') {
+		(void)snprintf(ret, TEXT_MAX, "%s/coronet", e->state_home);
+	} else if (!e->root && e->home != NULL && e->home[0] == '/') {
+		(void)snprintf(ret, TEXT_MAX, "%s/.local/state/coronet", e->home);
+	} else {
+		(void)snprintf(ret, TEXT_MAX, CN_CONF_STATE_DIR);
+	}
+	append_name(e, ret);
+}
+
+/** The first directory that systemd passes, or nothing. An application has its own files there. */
+static void choose_passed(const struct cn_conf_env *e, char ret[TEXT_MAX])
+{
+	const int len = e->state_dirs != NULL ? (int)strcspn(e->state_dirs, ":") : 0;
+
+	ret[0] = '\0';
+	if (len != 0) {
+		(void)snprintf(ret, TEXT_MAX, "%.*s%s", len, e->state_dirs,
+			e->is_embedded ? "/coronet" : "");
+	}
+	if (len != 0 && e->is_embedded) {
+		append_name(e, ret);
+	}
 }
 
 int cn_conf_state_dir_apply(struct cn_conf_job *j)
 {
 	const struct cn_conf_env *e = j->e;
 	struct cn_conf *c = j->c;
-	char old[PATH_MAX] = CN_CONF_COROSYNC_STATE_DIR;
-	char builtin[PATH_MAX];
-	char passed[PATH_MAX] = "";
+	char old[TEXT_MAX] = CN_CONF_COROSYNC_STATE_DIR;
+	char builtin[TEXT_MAX];
+	char passed[TEXT_MAX];
 	int err;
 
 	if (c->system.state_dir != NULL) {
@@ -31,10 +94,7 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 			e->runtime_dir != NULL ? e->runtime_dir : CN_CONF_RUNTIME_DIR);
 	}
 	choose_builtin(e, old, builtin);
-	if (e->state_dirs != NULL) {
-		(void)snprintf(passed, sizeof passed, "%.*s", (int)strcspn(e->state_dirs, ":"),
-			e->state_dirs);
-	}
+	choose_passed(e, passed);
 	err = cn_conf_string(&c->state_dir, passed[0] != '\0' ? passed : builtin);
 	if (err == 0 && strcmp(c->state_dir, CN_CONF_STATE_DIR) == 0) {
 		c->corosync_state_dir = CN_CONF_COROSYNC_STATE_DIR;

@@ -277,6 +277,8 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 		.root = geteuid() == 0,
 		.runtime_dir = secure_getenv("CORONET_RUNTIME_DIR"),
 		.state_dirs = secure_getenv("STATE_DIRECTORY"),
+		.state_home = secure_getenv("XDG_STATE_HOME"),
+		.home = secure_getenv("HOME"),
 		.mounts_corosync_state = mounts_corosync_state(),
 		.resolve = sys_resolve,
 		.reverse = sys_reverse,

@@ -14,6 +14,9 @@
 /** The state directory of root's daemon, and that of Corosync. */
 #define CN_CONF_STATE_DIR          "/var/lib/coronet"
 #define CN_CONF_COROSYNC_STATE_DIR "/var/lib/corosync"
+/** Follows the cause for which a state directory cannot be created. */
+#define CN_CONF_STATE_DIR_REMEDY \
+	"; write StateDirectory=NAME into the unit, or state_dir: PATH into the section system"
 
 struct cn_conf_job;
 
@@ -24,6 +27,9 @@ struct cn_conf_env {
 	const char *nodename;    /**< host name, as uname gives it */
 	const char *runtime_dir; /**< CORONET_RUNTIME_DIR, or NULL if not set */
 	const char *state_dirs;  /**< STATE_DIRECTORY, a list with colons; or NULL */
+	const char *state_home;  /**< XDG_STATE_HOME, or NULL */
+	const char *home;        /**< HOME, or NULL */
+	bool is_embedded;        /**< the node runs in an application */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
 	/** Corosync's state directory is a mount point, and ours does not exist. So it is a
@@ -64,8 +70,8 @@ struct cn_conf_env {
 
 /**
  * Describes the host that the program runs on: uname, getifaddrs, getaddrinfo, the user database,
- * and the variables CORONET_NODEID, CORONET_RUNTIME_DIR and STATE_DIRECTORY (all ignored in a
- * set-id program).
+ * and the variables CORONET_NODEID, CORONET_RUNTIME_DIR, STATE_DIRECTORY, XDG_STATE_HOME and HOME
+ * (all ignored in a set-id program).
  *
  * @param e   memory of the caller; end it with cn_conf_env_fini()
  * @param d   an error is appended for a CORONET_NODEID that is no number

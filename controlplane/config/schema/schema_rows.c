@@ -503,8 +503,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		CONF(system.allow_knet_handle_fallback), .deflt = "no",
 		.help = "No effect: knet needs no privileges here."},
 	{"system.state_dir", STR, RESTART, CONF(system.state_dir),
-		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/coronet, or `state` "
-			     "in the runtime directory if that is set or the daemon is not root",
+		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/coronet, or one for "
+			     "the user and the runtime directory",
 		.help = "Directory for data that must survive the daemon's end."},
 	/* Ipc. */
 	{"ipc.hugepages", WORD("auto|yes|no"), RESTART, CONF(ipc.hugepages), .deflt = "auto",

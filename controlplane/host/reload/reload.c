@@ -72,6 +72,7 @@ static int read_conf(struct cn_reload *c, struct cn_conf_names *names, const cha
 		e.check = c->resolver.conf.host->check;
 		e.runtime_dir = c->resolver.conf.host->runtime_dir;
 		e.state_dirs = c->resolver.conf.host->state_dirs;
+		e.is_embedded = c->resolver.conf.host->is_embedded;
 		rc = key == NULL ? cn_conf_reload_read(&run, &e, d, ret)
 				 : cn_conf_reload_key(&run, &e, key, d, ret);
 		cn_conf_env_fini(&e);

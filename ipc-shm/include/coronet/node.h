@@ -50,8 +50,9 @@ struct coronet_node_options {
 	 */
 	uint32_t node_id;
 	/**
-	 * Where `coronet status` and other clients reach the node (their CORONET_RUNTIME_DIR), and
-	 * where it keeps its state unless system.state_dir is set. NULL: it has no such socket.
+	 * Where `coronet status` and other clients reach the node (their CORONET_RUNTIME_DIR). It
+	 * also names the node's state directory, unless system.state_dir is set. NULL: it has no
+	 * socket.
 	 */
 	const char *runtime_dir;
 	const char *engine_dir; /**< as with `coronetd -E`; NULL: the installed engines */

@@ -460,31 +460,43 @@ static void cn_conf_apply__patience__short_only_if_written(void **state)
 	}
 }
 
-static void cn_conf_apply__state_dir__below_runtime_directory_unless_written(void **state)
+static void cn_conf_apply__state_dir__survives_a_reboot_unless_written(void **state)
 {
 	static const struct {
-		const char *runtime_dir;
-		bool root;
+		struct cn_conf_env host;
 		const char *system;
 		const char *dir;
 	} hosts[] = {
-		{NULL, true, "", "/var/lib/coronet"},
-		{NULL, false, "", CN_CONF_RUNTIME_DIR "/state"},
-		{"/r", true, "", "/r/state"},
-		{"/r", false, "", "/r/state"},
-		{"/r", false, "system {\nstate_dir: /x\n}\n", "/x"},
+		{{.root = true, .home = "/root"}, "", "/var/lib/coronet"},
+		{{.root = true, .mounts_corosync_state = true}, "", "/var/lib/corosync"},
+		{{.home = "/h", .state_home = ""}, "", "/h/.local/state/coronet"},
+		{{.runtime_dir = "/running", .root = true}, "", "/running/state"},
+		{{.runtime_dir = "/tmp/a"}, "", "/tmp/a/state"},
+		{{.runtime_dir = "/tmp/a", .is_embedded = true}, "", "/var/lib/coronet/tmp-a"},
+		{{.runtime_dir = "/run//a/", .root = true}, "", "/var/lib/coronet/run-a"},
+		{{.runtime_dir = "/dev/shm/a", .state_home = "/s"}, "", "/s/coronet/dev-shm-a"},
+		{{.runtime_dir = "/run/a", .state_dirs = "/s:/t"}, "", "/s"},
+		{{.runtime_dir = "/run/a", .state_dirs = "/s:/t", .is_embedded = true}, "",
+			"/s/coronet/run-a"},
+		{{.runtime_dir = "/r"}, "system {\nstate_dir: /x\n}\n", "/x"},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < CN_ARRAY_LEN(hosts); i++) {
+		const struct cn_conf_env *host = &hosts[i].host;
 		char text[512];
 		struct cn_conf_env e;
 		struct cn_conf_tree t;
 		struct cn_conf_diags d = {0};
 		struct cn_conf c;
 		cn_fake_host(&e);
-		e.runtime_dir = hosts[i].runtime_dir;
-		e.root = hosts[i].root;
+		e.runtime_dir = host->runtime_dir;
+		e.state_dirs = host->state_dirs;
+		e.state_home = host->state_home;
+		e.home = host->home;
+		e.is_embedded = host->is_embedded;
+		e.mounts_corosync_state = host->mounts_corosync_state;
+		e.root = host->root;
 		(void)snprintf(text, sizeof text, "%s%s", TOTEM(UDPU) ONE, hosts[i].system);
 		assert_int_equal(apply_on(&e, text, &t, &d, &c), 0);
 		assert_string_equal(c.state_dir, hosts[i].dir);
@@ -675,7 +687,7 @@ int main(void)
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
 		cmocka_unit_test(cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs),
 		cmocka_unit_test(cn_conf_apply__patience__short_only_if_written),
-		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
+		cmocka_unit_test(cn_conf_apply__state_dir__survives_a_reboot_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),
 		cmocka_unit_test(cn_conf_apply__many_subsystems__refused_with_logging_status),
 		cmocka_unit_test(cn_conf_apply__more_nodes_than_a_cluster_has__refused),

@@ -233,9 +233,6 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	if (c->conf.guest == NULL) {
 		allow_descriptors();
 	}
-	if (!cn_control_import_state(conf, errbuf, errlen)) {
-		return CN_EXIT_STATE_DIR;
-	}
 	rc = open_descriptors(c);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "event loop: %s", strerrordesc_np(-rc));

@@ -6,8 +6,8 @@
 
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/engines/ring_storage.h"
-#include "controlplane/engines/votequorum/vote.h"
 #include "rings/base/bits.h"
+#include "tests/unit/keys/bed_count.h"
 
 #include <sched.h>
 #include <stdio.h>
@@ -44,7 +44,6 @@ struct node {
 	bool may_leave; /**< it is asked for no reason why */
 	bool full;
 	bool ring_disk_failed;
-	uint32_t votes;
 	bool done;     /**< with its part of the synchronisation */
 	uint32_t ring; /**< place in rings; UINT32_MAX: none yet */
 	char file[128];
@@ -59,13 +58,12 @@ struct ring {
 	uint32_t members[BED_NODES + 1];
 	bool stranger;
 	bool running; /**< its synchronisation */
-	bool quorate;
-	bool contested;
-	uint32_t votes, spare;
+	struct bed_count count;
 };
 
 static struct node nodes[BED_NODES];
 static struct ring rings[BED_NODES];
+static uint32_t votes_of[BED_NODES];
 static uint32_t n_nodes;
 static uint64_t next_seq;
 static bool stranger;
@@ -178,7 +176,7 @@ static const struct cn_quorum *host_quorum(void *env)
 	memset(&q, 0, sizeof q);
 	q.quorate = !has_provider;
 	if (r != NULL && has_provider) {
-		q.quorate = r->quorate;
+		q.quorate = r->count.quorate;
 		q.view = (struct cn_view){.rep = r->members[0],
 			.ring_seq = r->seq,
 			.n_members = r->n,
@@ -202,7 +200,7 @@ void bed_open(uint32_t n)
 	assert_non_null(mkdtemp(dir));
 	for (uint32_t i = 0; i < n; i++) {
 		nodes[i].id = i + 1;
-		nodes[i].votes = 1;
+		votes_of[i] = 1;
 		nodes[i].ring = UINT32_MAX;
 		(void)snprintf(
 			nodes[i].file, sizeof nodes[i].file, "%s/shared_keys_%u", dir, i + 1);
@@ -217,7 +215,7 @@ void bed_quorum(const struct cn_vote_conf *conf)
 
 void bed_votes(uint32_t node, uint32_t votes)
 {
-	node_of(node)->votes = votes;
+	votes_of[node - 1] = votes;
 	if (bed_runs(node) && has_provider) {
 		assert_int_equal(
 			cn_map_set_u32(node_of(node)->host.keys, CN_KEY_OWN_VOTES, votes), 0);
@@ -244,7 +242,7 @@ static void configure(const struct node *n)
 		put_u32(n, key, i + 1);
 	}
 	if (has_provider) {
-		put_u32(n, CN_KEY_OWN_VOTES, n->votes);
+		put_u32(n, CN_KEY_OWN_VOTES, votes_of[n->id - 1]);
 		put_u32(n, CN_KEY_CONTESTED, 1);
 	}
 }
@@ -400,7 +398,7 @@ const char *bed_get(uint32_t node, const char *key)
 
 bool bed_quorate(uint32_t node)
 {
-	return node_of(node)->ring != UINT32_MAX && rings[node_of(node)->ring].quorate;
+	return node_of(node)->ring != UINT32_MAX && rings[node_of(node)->ring].count.quorate;
 }
 
 /* Delivery. */
@@ -590,34 +588,6 @@ static void break_rings(const uint32_t *group, uint32_t (*pick)(uint32_t below))
 	}
 }
 
-/** Counts as votequorum does after a ring of all nodes. A quorum device votes for every ring. */
-static void count_votes(struct ring *r)
-{
-	static struct cn_vote v;
-	struct cn_vote_conf conf = options;
-
-	for (uint32_t i = 0; i < n_nodes; i++) {
-		conf.listed_votes += nodes[i].votes;
-		conf.listed_voters += nodes[i].votes != 0;
-	}
-	conf.expected = conf.listed_votes + conf.device_votes;
-	conf.votes = node_of(r->members[0])->votes;
-	cn_vote_init(&v, r->members[0], &conf, 0);
-	v.lowest = 1;
-	(void)cn_vote_flags(&v, conf.device_votes != 0 ? CN_VOTE_CAST : 0, 0);
-	(void)!cn_vote_view(&v, r->members, r->n);
-	for (uint32_t i = 0; i < r->n; i++) {
-		cn_vote_hear(&v, &(struct cn_vote_info){.node = r->members[i],
-					 .votes = node_of(r->members[i])->votes,
-					 .expected = conf.expected});
-	}
-	cn_vote_activate(&v);
-	r->quorate = has_provider ? v.quorate : r->n == n_nodes;
-	r->contested = cn_vote_is_contested(&v);
-	r->votes = cn_vote_members(&v);
-	r->spare = cn_vote_spare(&v);
-}
-
 static void form_rings(const uint32_t *group)
 {
 	memset(rings, 0, sizeof rings);
@@ -639,7 +609,8 @@ static void form_rings(const uint32_t *group)
 	for (uint32_t g = 0; g < BED_NODES; g++) {
 		struct ring *r = &rings[g];
 		if (r->n != 0) {
-			count_votes(r);
+			r->count = bed_count(&options, votes_of, n_nodes, r->members, r->n);
+			r->count.quorate = has_provider ? r->count.quorate : r->n == n_nodes;
 		}
 		if (r->stranger) {
 			r->members[r->n++] = 99;
@@ -705,10 +676,10 @@ static void end(struct node *n)
 	const struct ring *r = &rings[n->ring];
 
 	if (has_provider) {
-		put_u32(n, CN_KEY_OWN_VOTES, n->votes);
-		put_u32(n, CN_KEY_MEMBER_VOTES, r->votes);
-		put_u32(n, CN_KEY_SPARE_VOTES, r->spare);
-		put_u32(n, CN_KEY_CONTESTED, r->contested);
+		put_u32(n, CN_KEY_OWN_VOTES, votes_of[n->id - 1]);
+		put_u32(n, CN_KEY_MEMBER_VOTES, r->count.votes);
+		put_u32(n, CN_KEY_SPARE_VOTES, r->count.spare);
+		put_u32(n, CN_KEY_CONTESTED, r->count.contested);
 		engine->control->quorum(n->e, host_quorum(n));
 	}
 	engine->ordered->sync_running(n->e, false);

@@ -125,6 +125,14 @@ int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
 }
 
 /** A CA is its name and its key, so one that is only renewed has not gone. */
+static bool is_same_ca(const X509 *a, const X509 *b)
+{
+	/* Comparing keys is slow, and mostly the certificates are equal. */
+	return X509_cmp(a, b) == 0 ||
+	       (X509_subject_name_cmp(a, b) == 0 &&
+		       X509_PUBKEY_eq(X509_get_X509_PUBKEY(a), X509_get_X509_PUBKEY(b)) == 1);
+}
+
 static bool trusts(const SSL_CTX *context, const X509 *ca)
 {
 	STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
@@ -132,9 +140,7 @@ static bool trusts(const SSL_CTX *context, const X509 *ca)
 	for (int i = 0; i < sk_X509_OBJECT_num(all); i++) {
 		const X509 *trusted = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
 
-		if (trusted != NULL && X509_subject_name_cmp(trusted, ca) == 0 &&
-			X509_PUBKEY_eq(X509_get_X509_PUBKEY(trusted), X509_get_X509_PUBKEY(ca)) ==
-				1) {
+		if (trusted != NULL && is_same_ca(trusted, ca)) {
 			return true;
 		}
 	}

@@ -84,6 +84,11 @@ static cs_error_t delete_key(const char *name, cn_ns deadline)
 		cn_clock_now() < deadline) {
 		(void)usleep(RETRY_US);
 	}
+	/* A ring that may not change keys refuses first, which would hide a mistyped name. */
+	if (err == CS_ERR_ACCESS &&
+		cmap_get(handle, cn_group_key(name).text, NULL, NULL, NULL) == CS_ERR_NOT_EXIST) {
+		err = CS_ERR_NOT_EXIST;
+	}
 	(void)cmap_finalize(handle); /* the program ends anyway */
 	return err;
 }

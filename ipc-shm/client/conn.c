@@ -26,9 +26,9 @@
 #define COARSE_LAG_MAX CN_MS(20)
 /**
  * Room in the submit ring that only calls without a body may take [bytes]. Without a Totem ring
- * messages stay there, and so does all behind them; 250 such calls still get through.
+ * messages stay there, and so does all behind them; 250 such calls still get through, and a marker.
  */
-#define RESERVE 2000u
+#define RESERVE 2016u
 _Static_assert(2 * CN_SPSC_VAR_BYTES(sizeof(struct cn_req_cpg_partial) + CN_REQ_CPG_PAYLOAD_MAX) <=
 		       CN_SHARED_RING - RESERVE,
 	"a part of a large message is written while the one before it is sent");
@@ -480,6 +480,44 @@ bool cn_conn_has_backlog(struct cn_conn *c)
 		      cn_spsc_var_room(&s->submit) != s->submit.cap;
 	cn_lock_release(&s->submit_lock);
 	return has_backlog;
+}
+
+void cn_conn_mark(struct cn_conn *c, uint16_t flags)
+{
+	struct cn_conn_common *s = c->common;
+	struct cn_req_cpg_barrier body;
+	const struct iovec iov = {.iov_base = &body, .iov_len = sizeof body};
+	const struct cn_conn_req req = {.type = CN_REQ_CPG_BARRIER,
+		.flags = flags,
+		.iov = &iov,
+		.n_iov = 1,
+		.len = sizeof body};
+
+	lock_submit(c);
+	body.time_ns = cn_clock_now();
+	/* A marker with flags precedes a message, which fails too if only the reserve is left. */
+	if ((flags != 0 || s->submit.head != s->marker_end) &&
+		submit(c, &req, flags != 0 ? RESERVE : 0, false) == CS_OK) {
+		s->marker_end = s->submit.head;
+		s->n_markers++;
+	}
+	cn_lock_release(&s->submit_lock);
+}
+
+bool cn_conn_may_mark(struct cn_conn *c, uint32_t batch)
+{
+	struct cn_conn_common *s = c->common;
+	bool may_mark;
+
+	lock_submit(c);
+	if (s->n_markers >= batch &&
+		s->submit.cap - cn_spsc_var_room(&s->submit) <= s->submit.head - s->batch_pos) {
+		s->batch_pos = s->submit.head;
+		s->n_markers = 0;
+	}
+	may_mark = s->n_markers < batch;
+	cn_lock_release(&s->submit_lock);
+	return may_mark;
 }
 
 /*

@@ -137,6 +137,17 @@ CN_MUST_CHECK cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_re
 bool cn_conn_has_backlog(struct cn_conn *c);
 
 /**
+ * Sends a CN_REQ_CPG_BARRIER, unless it would repeat the last request. One without flags always has
+ * space behind a message. A failure of the connection is left to the next request.
+ *
+ * @role any
+ */
+void cn_conn_mark(struct cn_conn *c, uint16_t flags);
+
+/** @return false if a further marker would begin a third unsent batch of this size. @role any */
+bool cn_conn_may_mark(struct cn_conn *c, uint32_t batch);
+
+/**
  * Asks the control thread and waits for its answer.
  *
  * @param c    connection

@@ -119,6 +119,22 @@ void *cn_handle_get(struct cn_handle_table *t, uint64_t h)
 	return s->obj;
 }
 
+uint64_t cn_handle_next(struct cn_handle_table *t, uint64_t after)
+{
+	const struct cn_handle_slot *s;
+
+	for (uint32_t idx = after != 0 ? (uint32_t)after + 1 : 0; (s = slot_at(t, idx)) != NULL;
+		idx++) {
+		/* Relaxed: cn_handle_get() acquires the object. */
+		const uint64_t check = CHECK(__atomic_load_n(&s->word, __ATOMIC_RELAXED));
+
+		if (check != 0) {
+			return check << 32 | idx;
+		}
+	}
+	return 0;
+}
+
 static void put(struct cn_handle_table *t, struct cn_handle_slot *s)
 {
 	/* Releases our uses of the object, and takes over those of all who put it back before. */

@@ -57,6 +57,15 @@ CN_MUST_CHECK int cn_handle_add(struct cn_handle_table *t, void *obj, uint64_t *
 void *cn_handle_get(struct cn_handle_table *t, uint64_t h);
 
 /**
+ * Lists the handles. One that is added or removed meanwhile may be listed or not.
+ *
+ * @param after the previous result; 0 at first
+ * @return the next handle; 0: there is none
+ * @role any
+ */
+uint64_t cn_handle_next(struct cn_handle_table *t, uint64_t after);
+
+/**
  * Ends the use of an object.
  *
  * @param t table

@@ -56,13 +56,27 @@ enum cn_req_cpg {
 	/** No body. Answered at once, whatever the ring's state: earlier requests are still sent,
 	   and the client hangs up. */
 	CN_REQ_CPG_FINALIZE = 3,
-	/** No body. Answered with struct cn_rep_cpg_local. */
+	/** Flags: CN_REQ_CPG_WILL_MARK. No body. Answered with struct cn_rep_cpg_local. */
 	CN_REQ_CPG_LOCAL_GET = 4,
 	/** Flags: cpg_guarantee_t. Body: the payload. Not answered. */
 	CN_REQ_CPG_MCAST = 5,
 	/** Flags: cpg_guarantee_t. Body: struct cn_req_cpg_partial, the part. Answered. */
-	CN_REQ_CPG_PARTIAL_MCAST = 6
+	CN_REQ_CPG_PARTIAL_MCAST = 6,
+	/** Flags: CN_REQ_CPG_AFTER_PROCESS. Body struct cn_req_cpg_barrier. Not answered. A marker:
+	   the requests before it precede later ones of any client. Needs CN_IPC_BARRIER_MARKERS. */
+	CN_REQ_CPG_BARRIER = 7
 };
+
+/** The client registers for sending markers. */
+#define CN_REQ_CPG_WILL_MARK 0x1u
+/** The marker follows the older ones of its process, also those of unregistered clients. */
+#define CN_REQ_CPG_AFTER_PROCESS 0x1u
+
+/** Body of BARRIER. */
+struct cn_req_cpg_barrier {
+	uint64_t time_ns; /**< CLOCK_MONOTONIC */
+};
+_Static_assert(sizeof(struct cn_req_cpg_barrier) == 8, "layout");
 
 /**
  * What the library asks the control thread. Each is answered. Answers come from a copy of the

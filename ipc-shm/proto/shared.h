@@ -96,10 +96,16 @@ struct cn_ipc_stats {
 /** How often a polling daemon writes `heartbeat_ns`. */
 #define CN_IPC_HEARTBEAT_NS 500000u
 
+/** In cn_ipc_page.features: the daemon knows CN_REQ_CPG_BARRIER. */
+#define CN_IPC_BARRIER_MARKERS 0x1u
+/** So many barriers of a client's unsent messages the daemon keeps apart. */
+#define CN_IPC_BARRIERS_MAX 512u
+
 /** The daemon's page; read-only for clients. Written by the data plane alone once it runs. */
 struct cn_ipc_page {
-	uint32_t size; /**< sizeof this struct; the counters follow the gate */
-	uint32_t node; /**< node id */
+	uint32_t size;     /**< sizeof this struct; the counters follow the gate */
+	uint32_t node;     /**< node id */
+	uint32_t features; /**< constant; 0 up to release 0.9.0 */
 	/** enum cn_gate */
 	uint32_t gate __attribute__((aligned(CN_CACHE_LINE)));
 	/**

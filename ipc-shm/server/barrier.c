@@ -46,18 +46,54 @@ void cn_barrier_add(struct cn_client *c, uint64_t upto)
 	c->desk->tickets += is_new;
 }
 
+static bool is_sibling(const struct cn_client *c, const struct cn_client *other)
+{
+	return other->pid == c->pid && other != c && !other->deaf && !other->gone;
+}
+
+static uint64_t queue_end(struct cn_client *c)
+{
+	return c->scan + cn_spsc_var_pending(&c->submit, c->scan);
+}
+
+void cn_barrier_prepare_call(const struct cn_client *c)
+{
+	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
+		if (is_sibling(c, other)) {
+			other->barriers.before_call = queue_end(other);
+		}
+	}
+}
+
 void cn_barrier_call(struct cn_client *c, uint64_t upto)
 {
+	const bool is_prepared = !cn_list_empty(&c->desk->marking);
 	uint32_t n_new = add(c, upto);
 
 	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
-		if (other->pid == c->pid && other != c && !other->deaf && !other->gone) {
+		if (is_sibling(c, other)) {
 			n_new += add(other,
-				other->scan + cn_spsc_var_pending(&other->submit, other->scan));
+				is_prepared ? other->barriers.before_call : queue_end(other));
 		}
 	}
 	/* A ticket that clients share must not be the newest, or the next call would extend it. */
 	c->desk->tickets += CN_MIN(n_new, 2u);
+}
+
+/** A barrier can lie ahead of the scan. Its client is then polled even if it has not signalled, so
+ * that it cannot delay the others for ever. */
+static bool delays_others(struct cn_desk *d, struct cn_client *c)
+{
+	if (cn_desk_sendable(c) != 0) {
+		return true;
+	}
+	if (c->held || !cn_intake_more(c)) {
+		return false;
+	}
+	if (c->idle_idx != CN_DESK_AWAKE) {
+		cn_idle_clients_wake(d, c);
+	}
+	return true;
 }
 
 uint64_t cn_barrier_oldest(struct cn_desk *d)
@@ -71,7 +107,7 @@ uint64_t cn_barrier_oldest(struct cn_desk *d)
 			continue;
 		}
 		lowest = CN_MIN(lowest, nth(c, 0)->ticket);
-		oldest = cn_desk_sendable(c) != 0 ? CN_MIN(oldest, nth(c, 0)->ticket) : oldest;
+		oldest = delays_others(d, c) ? CN_MIN(oldest, nth(c, 0)->ticket) : oldest;
 		/* The next search begins here, or each message would cost a walk over all clients.
 		 */
 		if (oldest == d->lowest_ticket && oldest != CN_BARRIER_NONE) {

@@ -3,7 +3,8 @@
  * The order between the messages of different clients. Clients take turns, and short messages pass
  * long ones. But Corosync has one queue for all, and programs rely on it: what a process has
  * submitted before it waited for an answer, or before it ended, precedes whatever any client
- * submits afterwards. Such a place in a submit queue is a *barrier*.
+ * submits afterwards. Such a place in a submit queue is a *barrier*. A client can also set one
+ * without waiting (barrier_marker.h).
  *
  * Barriers get ascending tickets, and those of one call share one. The waiting messages of a client
  * that meets another's barrier get a ticket too, and wait only for the lower ones, so a stream of
@@ -13,11 +14,13 @@
 #ifndef CN_BARRIER_H
 #define CN_BARRIER_H
 
+#include "ipc-shm/proto/shared.h"
+
 #include <stdint.h>
 
 /** The most barriers of one client. Further ones extend its last barrier, because a call must
  * return even while the ring stalls. */
-#define CN_BARRIERS_MAX 128u
+#define CN_BARRIERS_MAX CN_IPC_BARRIERS_MAX
 #define CN_BARRIER_NONE UINT64_MAX
 
 struct cn_client;
@@ -32,12 +35,20 @@ struct cn_barrier {
 struct cn_barriers {
 	uint32_t first;
 	uint32_t n;
+	uint64_t before_call;   /**< the queue's end at the last cn_barrier_prepare_call() */
 	struct cn_barrier seen; /**< the messages before it have waited since this ticket */
 	struct cn_barrier queue[CN_BARRIERS_MAX];
 };
 
 /** Orders a client's messages before the cursor `upto` ahead of all later ones. @role owner */
 void cn_barrier_add(struct cn_client *c, uint64_t upto);
+/**
+ * Fixes how far a call's barrier reaches on the other clients of its process. Once the call is
+ * answered they may send markers, whose order a shared ticket would undo. This is due before each
+ * call while any client is registered for markers.
+ * @role owner
+ */
+void cn_barrier_prepare_call(const struct cn_client *c);
 /**
  * As cn_barrier_add(), for a call that is answered. It applies to all clients of that process.
  * @role owner

@@ -55,6 +55,8 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->leaving);
 	cn_list_init(&d->reports);
 	cn_list_init(&d->ordered);
+	cn_list_init(&d->marking);
+	conf->page->features = CN_IPC_BARRIER_MARKERS;
 	d->heartbeat_due = conf->never_sleeps ? 0 : CN_NEVER;
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);
 	d->pool.staging = aligned_alloc(
@@ -189,6 +191,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	cn_list_init(&c->leaving);
 	cn_list_init(&c->report);
 	cn_list_init(&c->ordered);
+	cn_list_init(&c->marking);
 	cn_intake_init(c);
 	cn_flow_init(&c->flow, &c->shared->deliver, c->deliver_data, c->ring_cap);
 	cn_bell_init(&c->shared->deliver.armed);
@@ -225,6 +228,7 @@ static void client_gone(struct cn_desk *d, struct cn_client *c)
 	}
 	/* What it has committed until now is sent, and nothing that it may still write. */
 	c->stop = c->deaf ? c->scan : c->scan + cn_spsc_var_pending(&c->submit, c->scan);
+	cn_barrier_marker_collect(d);
 	cn_barrier_add(c, c->stop);
 	if (c->submit.bad) {
 		cn_desk_drop(d, c);
@@ -275,6 +279,7 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	cn_list_del(&c->leaving);
 	cn_list_del(&c->report);
 	cn_list_del(&c->ordered);
+	cn_list_del(&c->marking);
 	cn_assert(c->idle_idx == CN_DESK_AWAKE);
 	d->slots[c->slot] = NULL;
 	c->due |= CN_DESK_DUE_RELEASED;

@@ -10,6 +10,7 @@
 #include "ipc-shm/proto/service.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/barrier.h"
+#include "ipc-shm/server/barrier_marker.h"
 #include "ipc-shm/server/desk_item.h"
 #include "ipc-shm/server/flow.h"
 #include "rings/base/list.h"
@@ -95,6 +96,8 @@ struct cn_client {
 	int refusal;          /**< -errno of opened() */
 
 	struct cn_flow flow;
+	struct cn_list marking; /**< in the list of clients that are registered for markers */
+	struct cn_marker_search markers;
 	struct cn_barriers barriers;
 };
 

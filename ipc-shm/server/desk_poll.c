@@ -135,6 +135,9 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 	if (d->idle.parked.n + d->idle.recent.n != 0) {
 		work += serve_idle(d, work != 0);
 	}
+	if (work != 0 && !cn_list_empty(&d->marking)) {
+		cn_barrier_marker_collect(d);
+	}
 	d->slow = 0;
 	if (!cn_list_empty(&d->tight) || d->stats->backlog != 0) {
 		work += relieve_all(d);

@@ -2,6 +2,7 @@
 # plane. It knows neither the poll core nor the control thread's loop.
 ipc_server_lib = static_library('ipc_server',
   'barrier.c',
+  'barrier_marker.c',
   'desk.c',
   'desk_poll.c',
   'desk_turn.c',

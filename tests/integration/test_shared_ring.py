@@ -86,11 +86,10 @@ def ordered_by_a_call(args):
         run.wait()
         with shaping.shaped(run.cluster, shaping.SHALLOW_PORTS):
             for then in ("local_get", "membership_get", "iteration", "other handle", "polls",
-                         "leave", "finalize", "exit"):
+                         "leave", "finalize", "exit", "zcb"):
                 expect_safe(delivery_order(run, 4, then) == "LLLLs", f"passed a {then}")
-            for then in "pause", "zcb":
-                vsrun.wait_for(lambda t=then: delivery_order(run, 4, t) != "LLLLs", 30,
-                               f"the short message does not pass a {then}")
+            vsrun.wait_for(lambda: delivery_order(run, 4, "pause") != "LLLLs", 30,
+                           "the short message does not pass")
 
 
 def turned_off(args):

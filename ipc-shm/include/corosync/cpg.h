@@ -218,7 +218,12 @@ cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buffer);
 /** Frees such a buffer. @return CS_ERR_INVALID_PARAM: it is none of this handle */
 cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer);
 
-/** As cpg_mcast_joined(), with the same one copy. @return CS_ERR_TOO_BIG: above 1 MiB */
+/**
+ * As cpg_mcast_joined(), with the same one copy. The message follows all that this process has
+ * sent, and precedes all that any client of this node sends after the call.
+ *
+ * @return CS_ERR_TOO_BIG: above 1 MiB
+ */
 cs_error_t cpg_zcb_mcast_joined(
 	cpg_handle_t handle, cpg_guarantee_t guarantee, void *msg, size_t msg_len);
 

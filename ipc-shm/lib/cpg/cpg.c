@@ -394,6 +394,7 @@ CN_PUBLIC cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buff
 		cn_list_add_tail(&h->buffers, &b->node);
 		cn_fork_unlock(CN_FORK_LISTS);
 		*buffer = b + 1;
+		(void)cn_cpg_barrier_prepare(h); /* or else the first message does it */
 	}
 	return b != NULL ? CS_OK : CS_ERR_NO_MEMORY;
 }
@@ -424,9 +425,15 @@ CN_PUBLIC cs_error_t cpg_zcb_mcast_joined(
 {
 	struct iovec iov = {.iov_base = msg, .iov_len = msg_len};
 	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
+	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	return msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : mcast(h, guarantee, &iov, 1);
+	err = msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : cn_cpg_barrier_begin(h);
+	err = err != CS_OK ? err : mcast(h, guarantee, &iov, 1);
+	if (err == CS_OK) {
+		cn_cpg_barrier_end(h);
+	}
+	return err;
 }

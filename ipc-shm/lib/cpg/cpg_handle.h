@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What is behind a cpg handle, and what the files of libcpg call in each other: cpg.c (the public
- * calls), cpg_events.c (events to callbacks), cpg_large.c (messages in parts), cpg_iteration.c.
- * Nobody else includes this.
+ * calls), cpg_events.c (events to callbacks), cpg_large.c (messages in parts), cpg_iteration.c,
+ * cpg_barrier.c. Nobody else includes this.
  */
 #ifndef CN_CPG_HANDLE_H
 #define CN_CPG_HANDLE_H
@@ -29,6 +29,8 @@ struct cn_cpg_common {
 
 	/** One large message at a time. */
 	struct cn_lock large_lock;
+
+	bool is_registered; /**< for markers; atomic */
 };
 
 /** What is behind a handle. */
@@ -87,6 +89,26 @@ CN_MUST_CHECK cs_error_t cn_cpg_large_send(struct cn_cpg *h, cpg_guarantee_t gua
  */
 CN_MUST_CHECK cs_error_t cn_cpg_ask(
 	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret);
+
+/**
+ * Registers the handle for markers. The first call waits for the daemon.
+ *
+ * @return false: the daemon takes none, or has not answered
+ * @role any
+ */
+bool cn_cpg_barrier_prepare(struct cn_cpg *h);
+
+/**
+ * Orders the handle's next message behind those of the process's other handles. Without markers it
+ * waits for the daemon.
+ *
+ * @return CS_OK; CS_ERR_TRY_AGAIN: too many of its barriers are unsent; otherwise as cn_conn_call()
+ * @role any
+ */
+CN_MUST_CHECK cs_error_t cn_cpg_barrier_begin(struct cn_cpg *h);
+
+/** Orders the handle's messages before all later ones. Without markers it waits. @role any */
+void cn_cpg_barrier_end(struct cn_cpg *h);
 
 /**
  * Ends all iterations of a handle.

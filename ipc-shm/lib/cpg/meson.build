@@ -1,6 +1,7 @@
 # libcpg.so.4
 cpg_lib = shared_library('cpg',
   'cpg.c',
+  'cpg_barrier.c',
   'cpg_events.c',
   'cpg_iteration.c',
   'cpg_large.c',

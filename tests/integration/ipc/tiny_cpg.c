@@ -285,6 +285,7 @@ static enum cn_take request(void *svc, struct cn_client *c, const struct cn_requ
 						       : CN_TAKE_DONE;
 	case CN_REQ_CPG_PARTIAL_MCAST:
 		return on_partial(t, m, r);
+	case CN_REQ_CPG_BARRIER: /* the poller handles it */
 	default:
 		return CN_TAKE_BAD;
 	}

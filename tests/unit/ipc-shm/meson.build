@@ -30,7 +30,8 @@ foreach name, args : {'dispatch': ['-Wl,--wrap=malloc,--wrap=sendmmsg'], 'handle
 endforeach
 test('ipc_cpg_lib', executable('test_cpg_lib', 'test_cpg_lib.c',
   objects: [ipc_client_objects, ipc_client_lib.extract_objects('life.c'),
-    cpg_lib.extract_objects('cpg.c', 'cpg_events.c', 'cpg_iteration.c', 'cpg_large.c')],
+    cpg_lib.extract_objects('cpg.c', 'cpg_barrier.c', 'cpg_events.c', 'cpg_iteration.c',
+      'cpg_large.c')],
   include_directories: include_directories('../../../ipc-shm/include'),
   link_args: ['-Wl,--wrap=cn_conn_open', '-Wl,--wrap=cn_conn_call', '-Wl,--wrap=cn_conn_post'],
   dependencies: [dep_unit, dep_ipc_proto, dep_rings, dep_threads]), suite: 'unit')

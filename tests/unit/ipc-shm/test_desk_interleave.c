@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which messages the client poller lets pass those of another client. */
 #include "ipc-shm/server/desk.h"
+
+#include "ipc-shm/proto/request.h"
 #include "tests/unit/ipc-shm/fake_service.h"
 
 #include <setjmp.h>
@@ -11,6 +13,8 @@
 #include <cmocka.h>
 
 #define LONG 100000u
+/** Of two clients that call in turn; more than their barriers. */
+#define N_CALLS (3 * CN_BARRIERS_MAX)
 
 enum { FLOODER, FIRST, SECOND, N_CLIENTS };
 
@@ -160,7 +164,7 @@ static void interleave__a_client_that_was_held__waits_for_its_turn(void **state)
 /** Sends all that may be sent. @return the letters, of up to `most` messages */
 static const char *drain(size_t most)
 {
-	static char letters[1024];
+	static char letters[N_CALLS + 2];
 	const struct cn_out *out;
 	size_t n = 0;
 
@@ -241,18 +245,18 @@ static void barrier__two_calls_of_a_process__keep_its_handles_in_order(void **st
 /** Beyond the limit each call is still answered, and only the order between the clients is lost. */
 static void barrier__two_clients_call_in_turn__their_messages_alternate(void **state)
 {
-	char wanted[1024] = "L";
+	char wanted[N_CALLS + 2] = "L";
 	const char *got;
 
 	(void)state;
-	for (unsigned i = 0; i < 600; i++) {
+	for (unsigned i = 0; i < N_CALLS; i++) {
 		wanted[i + 1] = (char)('a' + i % 26);
 		submit(FIRST + i % 2, CN_FAKE_SEND, wanted[i + 1], 1);
 		call(FIRST + i % 2);
 		assert_int_equal(clients[FIRST + i % 2].c->replies, i / 2 + 1);
 	}
-	got = drain(1000);
-	assert_int_equal(strlen(got), 601);
+	got = drain(N_CALLS + 1);
+	assert_int_equal(strlen(got), N_CALLS + 1);
 	assert_memory_equal(got, wanted, 2 * CN_BARRIERS_MAX);
 }
 
@@ -281,6 +285,84 @@ static void barrier__of_a_held_client__delays_nobody_until_it_resumes(void **sta
 	submit(SECOND, CN_FAKE_SEND, 'd', 10);
 	cn_desk_api.resume(clients[FIRST].c);
 	assert_string_equal(drain(9), "ABd");
+}
+
+static void put(unsigned client, uint16_t type, uint16_t flags, const void *body, uint32_t len)
+{
+	uint8_t *to;
+
+	assert_int_equal(cn_spsc_var_claim(&clients[client].prod, len, &to), 0);
+	memcpy(to, body, len);
+	cn_spsc_var_commit(&clients[client].prod, len, type, flags);
+	(void)cn_spsc_var_publish(&clients[client].prod);
+}
+
+/** The fake service answers this type. */
+static void register_for_markers(unsigned client)
+{
+	_Static_assert((int)CN_FAKE_REPLY == (int)CN_REQ_CPG_LOCAL_GET, "the same type");
+	put(client, CN_REQ_CPG_LOCAL_GET, CN_REQ_CPG_WILL_MARK, "-", 1);
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+}
+
+static void put_marked(unsigned client, const char *letter, uint64_t time_ns)
+{
+	put(client, CN_FAKE_SEND, 0, letter, 1);
+	put(client, CN_REQ_CPG_BARRIER, 0, &time_ns, sizeof time_ns);
+}
+
+/** One poll scans only a part of that queue. */
+static void marker__far_ahead_of_the_scan__keeps_later_messages_behind(void **state)
+{
+	(void)state;
+	register_for_markers(SECOND);
+	for (unsigned i = 0; i < 300; i++) {
+		put(SECOND, CN_FAKE_DONE, 0, "-", 1);
+	}
+	put_marked(SECOND, "a", 1);
+	submit(FIRST, CN_FAKE_SEND, 'b', 10);
+	assert_string_equal(interleave(false), "");
+	assert_string_equal(drain(9), "L");
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+	assert_string_equal(drain(9), "ab");
+}
+
+static void marker__before_a_call_or_an_end__keeps_its_place(void **state)
+{
+	(void)state;
+	register_for_markers(SECOND);
+	put_marked(SECOND, "a", 1);
+	put(FIRST, CN_FAKE_SEND, 0, "b", 1);
+	call(FIRST);
+	put_marked(SECOND, "c", 2);
+	put(FIRST, CN_FAKE_SEND, 0, "d", 1);
+	cn_desk_command(
+		desk, &(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .client = clients[FIRST].c});
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+	assert_string_equal(drain(9), "Labcd");
+}
+
+static void marker__a_flood_with_a_clock_that_lags__starves_nobody(void **state)
+{
+	(void)state;
+	register_for_markers(FIRST);
+	register_for_markers(SECOND);
+	put_marked(FIRST, "a", 0);
+	put_marked(SECOND, "b", UINT64_MAX);
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+	put_marked(FIRST, "c", 0);
+	assert_int_not_equal(cn_desk_poll(desk, 1), 0);
+	assert_string_equal(drain(9), "Labc");
+}
+
+static void marker__of_another_length__disconnects(void **state)
+{
+	(void)state;
+	register_for_markers(FIRST);
+	put(FIRST, CN_REQ_CPG_BARRIER, 0, "-", 1);
+	submit(SECOND, CN_FAKE_SEND, 'a', 10);
+	assert_int_equal(page.stats.cut_protocol, 1);
+	assert_string_equal(drain(9), "La");
 }
 
 static void is_last__a_message_of_any_client_behind__false(void **state)
@@ -314,6 +396,10 @@ int main(void)
 		T(barrier__two_clients_call_in_turn__their_messages_alternate),
 		T(barrier__after_each_message_of_a_flood__starves_nobody),
 		T(barrier__of_a_held_client__delays_nobody_until_it_resumes),
+		T(marker__far_ahead_of_the_scan__keeps_later_messages_behind),
+		T(marker__before_a_call_or_an_end__keeps_its_place),
+		T(marker__a_flood_with_a_clock_that_lags__starves_nobody),
+		T(marker__of_another_length__disconnects),
 		T(is_last__a_message_of_any_client_behind__false),
 	};
 

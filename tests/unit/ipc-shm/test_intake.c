@@ -6,6 +6,7 @@
 #include "ipc-shm/server/intake.h"
 
 #include "ipc-shm/server/desk.h"
+#include "ipc-shm/server/desk_state.h"
 #include "tests/unit/ipc-shm/fake_service.h"
 
 #include <errno.h>
@@ -21,6 +22,8 @@
 static struct cn_fake_service svc;
 static struct cn_fake_client f;
 static uint32_t budget;
+/** The scan only asks it whether a client is registered for markers. */
+static struct cn_desk desk;
 
 /* What a service asks for, without a desk. */
 static uint32_t replied;
@@ -42,6 +45,8 @@ static int setup(void **state)
 	cn_fake_client_open(&f, 1ull << 32, CN_SERVICE_CPG);
 	f.c->ops = &cn_fake_service_ops;
 	f.c->svc = &svc;
+	f.c->desk = &desk;
+	cn_list_init(&desk.marking);
 	cn_intake_init(f.c);
 	budget = 100;
 	replied = 0;

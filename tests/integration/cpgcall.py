@@ -5,6 +5,8 @@ test_daemon.py. Uses nothing but libcpg, by ctypes.
 
 usage: cpgcall.py initialize     prints the cs_error_t of cpg_initialize()
        cpgcall.py hold N         opens N handles, prints "ready", holds them until stdin ends
+       cpgcall.py members N      lets N processes join; prints the cs_error_t and the count of
+                                 cpg_membership_get()
        cpgcall.py descriptor     checks the rules of cpg_fd_get(); prints what breaks one
        cpgcall.py hang-up        joins, prints "ready", waits for the daemon's death; prints how the
                                  descriptor and the calls showed it
@@ -80,6 +82,18 @@ class Handle:
         return sum(flags for _, flags in poll.poll(seconds * 1000))
 
 
+def open_joined(lib, group):
+    """A process is in a group only once, so a child joins in its place."""
+    handle = Handle(lib)
+    assert handle.open() == CS_OK
+    if (pid := os.fork()) == 0:
+        while (result := handle.join(group)) == CS_ERR_TRY_AGAIN:
+            time.sleep(0.02)
+        os._exit(result)
+    assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == CS_OK
+    return handle
+
+
 def initialize(lib):
     print(Handle(lib).open(0))
     return 0
@@ -96,6 +110,18 @@ def hold(lib, n):
             return 1
     print("ready", flush=True)
     sys.stdin.read()
+    return 0
+
+
+def members(lib, n):
+    group, entries = ctypes.byref(Name(4, b"many")), ctypes.c_int(0)
+    handles = [open_joined(lib, b"many") for _ in range(n)]
+    while not handles[-1].events and handles[-1].ready(60):
+        handles[-1].dispatch()
+    print(lib.cpg_membership_get(handles[0].handle, group, ctypes.create_string_buffer(4096),
+                                 ctypes.byref(entries)), entries.value)
+    for handle in handles:
+        lib.cpg_finalize(handle.handle)
     return 0
 
 
@@ -167,8 +193,8 @@ def main():
     handle = ctypes.c_uint64
     lib.cpg_local_get.argtypes = [handle, ctypes.POINTER(ctypes.c_uint)]
     action = sys.argv[1] if len(sys.argv) > 1 else ""
-    if action == "hold":
-        return hold(lib, int(sys.argv[2]))
+    if action in ("hold", "members"):
+        return (hold if action == "hold" else members)(lib, int(sys.argv[2]))
     actions = {"initialize": initialize, "descriptor": descriptor, "hang-up": hang_up}
     if action not in actions:
         print(__doc__, file=sys.stderr)

@@ -232,10 +232,22 @@ def descriptor(args):
         return "200 rounds"
 
 
+def too_many_members(args):
+    """A list that lacks members must not pass for the whole group."""
+    with vsrun.Run(args.build, 1, seed=args.seed) as run:
+        run.up()
+        run.wait()
+        for n, wanted in (128, "1 128"), (129, "26 128"):  # CS_OK, CS_ERR_TOO_BIG
+            said = call(run, 1, "members", n).communicate(timeout=120)[0].strip()
+            if said != wanted:
+                raise vsrun.Failed(f"the result and count for {n} members: {said}, not {wanted}")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [
         ("descriptor", descriptor),
+        ("too many members", too_many_members),
         ("client killed under load", killed_clients),
         ("daemon killed", killed_daemon),
         ("receiver stopped for a while", stopped_a_while),

@@ -8,25 +8,12 @@ order of delivery. The daemon takes handle 0 for another process's."""
 import ctypes
 import os
 import sys
-import time
 
 import cpgcall
 import ringprobe
 from long_then_short import GROUP, member
 
 N_HANDLES, BUFFER_LEN = 4, 1 << 20
-
-
-def open_joined(lib):
-    """A process is in a group only once, so a child joins in its place."""
-    handle = cpgcall.Handle(lib)
-    assert handle.open() == ringprobe.CS_OK
-    if (pid := os.fork()) == 0:
-        while (result := handle.join(GROUP)) == cpgcall.CS_ERR_TRY_AGAIN:
-            time.sleep(0.02)
-        os._exit(result)
-    assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == ringprobe.CS_OK
-    return handle
 
 
 def send(handle, buffer, data):
@@ -68,7 +55,8 @@ def main():
     lib, order = ringprobe.load(), []
     first = member(lib, lambda *a: order.append(int(ctypes.string_at(a[4], 8))))
     if os.fork() == 0:
-        serve(lib, [first, *(open_joined(lib) for _ in range(N_HANDLES - 1))], order)
+        others = [cpgcall.open_joined(lib, GROUP) for _ in range(N_HANDLES - 1)]
+        serve(lib, [first, *others], order)
     else:
         os.wait()
 

@@ -198,6 +198,7 @@ cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
  *
  * @param member_list         [CPG_MEMBERS_MAX] filled
  * @param member_list_entries set to how many
+ * @return CS_ERR_TOO_BIG: the list has only the first; cpg_iteration_initialize() gives all
  */
 cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *groupName,
 	struct cpg_address *member_list, int *member_list_entries);

@@ -295,6 +295,7 @@ CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *gr
 		rep.n = CN_MIN(rep.n, CN_ASK_CPG_MEMBERS_MAX);
 		memcpy(member_list, rep.members, rep.n * sizeof rep.members[0]);
 		*member_list_entries = (int)rep.n;
+		err = rep.total > rep.n ? CS_ERR_TOO_BIG : CS_OK;
 	}
 	return err;
 }

@@ -4,7 +4,7 @@
  * side's library. Fills the database with KEYS keys, then times COUNT calls of each kind and prints
  * the median and the 99th percentile of each in nanoseconds, a line each: NAME P50 P99.
  *
- *     cmap-load KEYS COUNT
+ *     cmap-load KEYS COUNT [PREFIX]
  */
 #include "perf/percentile.h"
 
@@ -21,6 +21,7 @@
 struct load {
 	cmap_handle_t h;
 	cmap_handle_t tracker; /**< a handle of its own, as another program would have */
+	const char *prefix;
 	uint32_t keys;
 	uint32_t count;
 	uint64_t *ns; /**< [count] */
@@ -51,7 +52,7 @@ static const char *some_key(struct load *l)
 	static char key[CMAP_KEYNAME_MAXLEN + 1];
 
 	l->random = l->random * 6364136223846793005u + 1442695040888963407u;
-	(void)snprintf(key, sizeof key, PREFIX "%u", (uint32_t)(l->random >> 33) % l->keys);
+	(void)snprintf(key, sizeof key, "%s%u", l->prefix, (uint32_t)(l->random >> 33) % l->keys);
 	return key;
 }
 
@@ -61,7 +62,7 @@ static void fill(struct load *l)
 
 	for (uint32_t i = 0; i < l->keys; i++) {
 		cs_error_t err = CS_ERR_TRY_AGAIN;
-		(void)snprintf(key, sizeof key, PREFIX "%u", i);
+		(void)snprintf(key, sizeof key, "%s%u", l->prefix, i);
 		for (int n = 0; n < TRIES && err == CS_ERR_TRY_AGAIN; n++) {
 			err = cmap_set_uint32(l->h, key, i);
 		}
@@ -122,12 +123,13 @@ static void measure(struct load *l, const char *name, void (*call)(struct load *
 
 int main(int argc, char **argv)
 {
-	struct load l = {.random = 1};
+	struct load l = {.prefix = argc > 3 ? argv[3] : PREFIX, .random = 1};
 	cmap_track_handle_t handle;
 
-	if (argc != 3 || (l.keys = (uint32_t)strtoul(argv[1], NULL, 10)) == 0 ||
+	if (argc < 3 || argc > 4 || (l.keys = (uint32_t)strtoul(argv[1], NULL, 10)) == 0 ||
 		(l.count = (uint32_t)strtoul(argv[2], NULL, 10)) < 100) {
-		(void)fprintf(stderr, "usage: cmap-load KEYS COUNT (at least 1 and 100)\n");
+		(void)fprintf(
+			stderr, "usage: cmap-load KEYS COUNT [PREFIX] (at least 1 and 100)\n");
 		return 2;
 	}
 	l.ns = calloc(l.count, sizeof *l.ns);
@@ -140,7 +142,7 @@ int main(int argc, char **argv)
 	measure(&l, "trip", trip);
 	measure(&l, "get", get);
 	measure(&l, "set", set);
-	insist(cmap_track_add(l.tracker, PREFIX, CMAP_TRACK_PREFIX | CMAP_TRACK_MODIFY, on_change,
+	insist(cmap_track_add(l.tracker, l.prefix, CMAP_TRACK_PREFIX | CMAP_TRACK_MODIFY, on_change,
 		       &l, &handle),
 		"cmap_track_add");
 	l.wanted += l.keys; /* no key holds one of these yet */

@@ -31,10 +31,11 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
             "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9",
             "0.6.0": "35d324b24eb253701409d7548c749b1d39fc2021",
             "0.7.0": "05b5bbc35996b183b54e121a2f3b274fe13c2359",
-            "0.8.0": "9c7b3f45c7a04c8290184cc4b28b6dd932221aaf"}
+            "0.8.0": "9c7b3f45c7a04c8290184cc4b28b6dd932221aaf",
+            "0.9.0": "f5a253e89d9f5bc211875d2313d461abb528feb4"}
 NEWEST = list(RELEASES)[-1]
 # Only the long forms build these, between two that the short forms run. Those open their state.
-BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
+BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0")
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 # These take a quarter of a build. Only --full runs them in releases before the newest.

@@ -227,7 +227,8 @@ def main():
     common = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
     parts = {"0.4.0": [kept_out, *common] * args.full,
              "0.5.0": [*common, filled_disks] * args.full, "0.6.0": common * args.full,
-             "0.7.0": [*common, filled_disks] * args.full, "0.8.0": common}
+             "0.7.0": [*common, filled_disks] * args.full, "0.8.0": common * args.full,
+             "0.9.0": common}
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version, own in parts.items() for part in own])

@@ -121,6 +121,14 @@ struct cn_host {
 
 	/** Directory for what must survive the daemon's end. */
 	const char *state_dir;
+	/**
+	 * Each write to this eventfd, as by a thread of the engine, has the control thread ask for
+	 * the engine's deadline() again. That lasts until the engine closes it.
+	 *
+	 * @return 0; -errno
+	 * @role control
+	 */
+	int (*wake_on)(void *env, int eventfd);
 };
 
 /** Ordered handlers. @role of the engine's plane */

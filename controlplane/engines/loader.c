@@ -127,6 +127,13 @@ static cn_ns host_now(void *env)
 	return l->ops->now(l->env);
 }
 
+static int host_wake_on(void *env, int eventfd)
+{
+	const struct cn_loader *l = ((struct slot *)env)->loader;
+
+	return l->ops->wake_on(l->env, eventfd);
+}
+
 static void host_stop(void *env, int status)
 {
 	const struct cn_loader *l = ((struct slot *)env)->loader;
@@ -386,7 +393,8 @@ static int open_module(struct cn_loader *l, const struct cn_loader_conf *conf, c
 		.sync_done = host_sync_done,
 		.quorum_set = host_quorum_set,
 		.manage = conf->manage,
-		.state_dir = conf->state_dir};
+		.state_dir = conf->state_dir,
+		.wake_on = host_wake_on};
 	l->slots[l->n++] = s;
 	return 0;
 }

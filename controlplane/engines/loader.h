@@ -41,6 +41,7 @@ struct cn_loader_ops {
 	bool (*send)(void *env, const struct cn_loader_msg *m);
 	bool (*sync_send)(void *env, const struct cn_loader_msg *m);
 	void (*sync_done)(void *env, uint16_t service);
+	int (*wake_on)(void *env, int eventfd);
 };
 
 struct cn_loader_conf {

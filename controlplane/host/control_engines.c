@@ -14,6 +14,8 @@
 #include "rings/base/clock.h"
 #include "rings/base/prefault.h"
 
+#include <sys/epoll.h>
+
 /** Memory that an engine wants and that could not be had is tried again after so long. */
 #define GROW_RETRY CN_MS(100)
 
@@ -109,6 +111,15 @@ static cn_ns engine_now(void *env)
 	const struct cn_control *c = env;
 
 	return c->now;
+}
+
+/** Edge-triggered, so that nobody has to read the eventfd. */
+static int engine_wake_on(void *env, int eventfd)
+{
+	const struct cn_control *c = env;
+	struct epoll_event ev = {.events = EPOLLIN | EPOLLET, .data.u32 = CN_CONTROL_OFFICE};
+
+	return epoll_ctl(c->epfd, EPOLL_CTL_ADD, eventfd, &ev) == 0 ? 0 : -errno;
 }
 
 /** The loop stops once the engine's call is over: it may be in the middle of a client's request. */
@@ -250,4 +261,5 @@ const struct cn_loader_ops cn_control_engines_ops = {
 	.send = engine_send,
 	.sync_send = engine_sync_send,
 	.sync_done = engine_sync_done,
+	.wake_on = engine_wake_on,
 };

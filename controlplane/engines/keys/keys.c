@@ -417,7 +417,9 @@ static void quorum(void *env, const struct cn_quorum *q)
 
 static cn_ns deadline(void *env)
 {
-	return ((struct cn_keys *)env)->wake_at;
+	const struct cn_keys *k = env;
+
+	return cn_keys_log_has_news(k) ? 0 : k->wake_at;
 }
 
 static void on_time(void *env, cn_ns now)
@@ -510,6 +512,9 @@ static int engine_init(const struct cn_host *host, void **ret)
 			foreign);
 	}
 	rc = cn_keys_log_open(k, host->state_dir);
+	if (rc == 0) {
+		rc = host->wake_on(host->env, cn_keys_store_fd(k->store));
+	}
 	if (rc == 0) {
 		rc = attach(k);
 	}

@@ -118,7 +118,7 @@ struct cn_keys {
 	cn_ns wake_at;
 };
 
-/** How often the disk and room in the ring are polled. */
+/** How often room in the ring is polled. */
 #define CN_KEYS_POLL CN_MS(1)
 
 /** Has on_time() called soon. @return nothing. @role control */
@@ -148,6 +148,8 @@ uint64_t cn_keys_log_all(struct cn_keys *k);
  * @role control
  */
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc);
+/** @return whether a write has ended since the last poll. @role control */
+bool cn_keys_log_has_news(const struct cn_keys *k);
 /** Polls the disk, as cn_keys_log_poll() does. @return how far it has come. @role control */
 struct cn_keys_progress cn_keys_log_progress(struct cn_keys *k);
 

@@ -128,6 +128,16 @@ uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc)
 	return done;
 }
 
+bool cn_keys_log_has_news(const struct cn_keys *k)
+{
+	uint64_t done = k->done;
+
+	if (done != k->ticket) {
+		(void)!cn_keys_store_done(k->store, &done); /* the next poll takes the result */
+	}
+	return done != k->done;
+}
+
 struct cn_keys_progress cn_keys_log_progress(struct cn_keys *k)
 {
 	const uint64_t pos = k->table.version.pos;
@@ -136,7 +146,7 @@ struct cn_keys_progress cn_keys_log_progress(struct cn_keys *k)
 	const uint64_t open = k->ticket - done;
 
 	if (open != 0) {
-		cn_keys_wake(k);
+		k->wake_at = cn_ns_min(k->wake_at, k->hangs_at);
 	}
 	if (k->broken || (rc != 0 && open == 0)) {
 		return (struct cn_keys_progress){.pos = pos, .failed = true};

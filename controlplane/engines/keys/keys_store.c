@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -34,6 +35,7 @@ struct buffer {
 struct cn_keys_store {
 	char path[PATH_MAX];
 	int dirfd;
+	int eventfd;
 	int file_rc; /**< the thread's; not 0: why the file must be replaced before an append */
 	struct cn_writer_thread writer;
 	/* under the lock */
@@ -89,6 +91,7 @@ static void write_pending(void *arg)
 	s->done = ticket;
 	s->done_rc = rc;
 	cn_writer_thread_unlock(&s->writer);
+	(void)eventfd_write(s->eventfd, 1); /* its counter has 64 bits */
 }
 
 /** Reads the whole file. @return 0, also if there is none; -errno */
@@ -142,7 +145,8 @@ int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **re
 		return -ENAMETOOLONG;
 	}
 	s->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	rc = s->dirfd < 0 ? -errno : load(s, ret_data, ret_len);
+	s->eventfd = s->dirfd < 0 ? -1 : eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	rc = s->eventfd < 0 ? -errno : load(s, ret_data, ret_len);
 	if (rc == 0) {
 		cn_writer_thread_init(&s->writer, write_pending, s);
 		rc = cn_writer_thread_start(&s->writer);
@@ -152,6 +156,7 @@ int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **re
 		}
 	}
 	if (rc != 0) {
+		cn_descriptor_close(&s->eventfd);
 		cn_descriptor_close(&s->dirfd);
 		free(s);
 		return rc;
@@ -168,6 +173,7 @@ void cn_keys_store_close(struct cn_keys_store *s)
 	if (!cn_writer_thread_stop(&s->writer, CLOSE_SECONDS)) {
 		return;
 	}
+	(void)close(s->eventfd);
 	(void)close(s->dirfd);
 	free(s);
 }
@@ -230,4 +236,9 @@ int cn_keys_store_done(struct cn_keys_store *s, uint64_t *ret_ticket)
 	rc = s->done_rc;
 	cn_writer_thread_unlock(&s->writer);
 	return rc;
+}
+
+int cn_keys_store_fd(const struct cn_keys_store *s)
+{
+	return s->eventfd;
 }

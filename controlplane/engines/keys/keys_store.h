@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The file of replicated keys in the state directory. A thread of its own writes and syncs. The
- * control thread hands it bytes with a number, and polls which numbers are done. What is handed
+ * control thread hands it bytes with a number, and asks which numbers are done. What is handed
  * over while the disk is busy is written in one piece.
  */
 #ifndef CN_KEYS_STORE_H
@@ -57,5 +57,8 @@ void cn_keys_store_replace(struct cn_keys_store *s, uint8_t *data, size_t len, u
  * @role control
  */
 CN_MUST_CHECK int cn_keys_store_done(struct cn_keys_store *s, uint64_t *ret_ticket);
+
+/** @return an eventfd, still the store's, that is written after each write. @role control */
+int cn_keys_store_fd(const struct cn_keys_store *s);
 
 #endif

@@ -158,3 +158,9 @@ int cn_keys_store_done(struct cn_keys_store *s, uint64_t *ret_ticket)
 	*ret_ticket = s->done;
 	return s->rc;
 }
+
+int cn_keys_store_fd(const struct cn_keys_store *s)
+{
+	(void)s;
+	return -1;
+}

@@ -158,6 +158,12 @@ static void host_sync_done(void *env)
 	((struct node *)env)->done = true;
 }
 
+static int host_wake_on(void *env, int eventfd)
+{
+	(void)env, (void)eventfd; /* bed_tick() polls */
+	return 0;
+}
+
 static void host_stop(void *env, int status)
 {
 	const struct node *n = env;
@@ -267,7 +273,8 @@ void bed_start(uint32_t id)
 		.send = host_send,
 		.sync_send = host_sync_send,
 		.sync_done = host_sync_done,
-		.state_dir = dir};
+		.state_dir = dir,
+		.wake_on = host_wake_on};
 	configure(n);
 	assert_int_equal(engine->init(&n->host, &n->e), 0);
 	engine->ordered->sync_running(n->e, true);
@@ -733,58 +740,13 @@ void bed_together(void)
 	bed_rings(group, true, pick_none);
 }
 
-/* Checks. */
-
-static void check_digest(struct node *n)
+uint64_t bed_ring_of(uint32_t id)
 {
-	const struct cn_keys *k = n->e;
-	struct cn_map *m = n->host.keys;
-	struct cn_map_value v;
-	uint64_t bytes = 0;
-	uint32_t keys = 0;
+	const struct node *n = &nodes[id - 1];
 
-	for (const char *key = m->ops->next(m, CN_KEYS_PREFIX, NULL, &v); key != NULL;
-		key = m->ops->next(m, CN_KEYS_PREFIX, key, &v)) {
-		bytes += strlen(key) + v.len;
-		keys++;
+	if (n->e == NULL || n->ring == UINT32_MAX || rings[n->ring].running ||
+		rings[n->ring].stranger) {
+		return 0;
 	}
-	assert_int_equal(k->table.n, keys);
-	assert_true(k->table.bytes == bytes);
-}
-
-static void check_same(struct node *a, struct node *b)
-{
-	const struct cn_keys *x = a->e;
-	const struct cn_keys *y = b->e;
-	struct cn_map *m = a->host.keys;
-	struct cn_map *o = b->host.keys;
-	struct cn_map_value v;
-	struct cn_map_value w;
-
-	assert_int_equal(x->table.n, y->table.n);
-	assert_true(x->table.digest == y->table.digest);
-	assert_int_equal(cn_keys_version_cmp(&x->table.version, &y->table.version), 0);
-	for (const char *key = m->ops->next(m, CN_KEYS_PREFIX, NULL, &v); key != NULL;
-		key = m->ops->next(m, CN_KEYS_PREFIX, key, &v)) {
-		assert_int_equal(o->ops->get(o, key, &w), 0);
-		assert_int_equal(v.type, w.type);
-		assert_int_equal(v.len, w.len);
-		assert_memory_equal(v.data, w.data, v.len);
-	}
-}
-
-void bed_check_equal(void)
-{
-	for (uint32_t i = 0; i < n_nodes; i++) {
-		if (nodes[i].e == NULL || nodes[i].ring == UINT32_MAX ||
-			rings[nodes[i].ring].running || rings[nodes[i].ring].stranger) {
-			continue;
-		}
-		check_digest(&nodes[i]);
-		for (uint32_t k = i + 1; k < n_nodes; k++) {
-			if (nodes[k].e != NULL && nodes[k].ring == nodes[i].ring) {
-				check_same(&nodes[i], &nodes[k]);
-			}
-		}
-	}
+	return rings[n->ring].seq;
 }

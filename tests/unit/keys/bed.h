@@ -83,6 +83,8 @@ void bed_rings(const uint32_t *group, bool whole, uint32_t (*pick)(uint32_t belo
 /** All running nodes in one ring, nothing lost. */
 void bed_together(void);
 
+/** The number of the node's ring; 0 unless that has synchronised its keys. */
+uint64_t bed_ring_of(uint32_t node);
 /** All members of each ring have the same keys, and equal digests mean that. */
 void bed_check_equal(void);
 /** Has the ring of the node quorum, or without a provider, all nodes? */

@@ -1,4 +1,4 @@
-keys_bed_lib = static_library('keys_bed', 'bed.c', 'bed_count.c',
+keys_bed_lib = static_library('keys_bed', 'bed.c', 'bed_check.c', 'bed_count.c',
   include_directories: root_inc,
   dependencies: [dep_cases, dep_cmap, dep_keys_engine, dep_vote])
 dep_keys_bed = declare_dependency(link_with: keys_bed_lib,

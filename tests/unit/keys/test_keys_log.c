@@ -76,6 +76,12 @@ int cn_keys_store_done(struct cn_keys_store *s, uint64_t *ret_ticket)
 	return s->rc;
 }
 
+int cn_keys_store_fd(const struct cn_keys_store *s)
+{
+	(void)s;
+	return -1;
+}
+
 /** All that was handed over has ended so. */
 static void written(int rc)
 {

@@ -74,7 +74,11 @@ def files(tree):
         if f": {module}\n" not in version:
             raise vsrun.Failed(f"the daemon does not load {module}:\n{version}")
     if "transport dpdk: yes" in version:
-        run([tree.bin["coronet"], "conf", "check", "-n", "1", tree.examples + "/dpdk.conf"])
+        key, conf = (pathlib.Path(isolate.directory(), name) for name in ("key", "dpdk.conf"))
+        key.write_bytes(os.urandom(256))
+        example = pathlib.Path(tree.examples, "dpdk.conf").read_text(encoding="utf-8")
+        conf.write_text(example.replace("/etc/corosync/authkey", str(key)), encoding="utf-8")
+        run([tree.bin["coronet"], "conf", "check", "-n", "1", str(conf)])
     astray = [f for f in tree.files if not f.startswith(tree.prefix + "/")]
     clash = [f for f in tree.files if CLASHING.search(f) and "/coronet/" not in f]
     if astray or clash:

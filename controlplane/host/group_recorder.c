@@ -81,7 +81,7 @@ static bool is_current(const struct cn_status *s, const struct cn_group_record *
 	return false;
 }
 
-static void record_groups(struct cn_group_recorder *recorder, struct cn_map *keys,
+void cn_group_recorder_update(struct cn_group_recorder *recorder, struct cn_map *keys,
 	const struct cn_status *s, uint32_t n_records)
 {
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
@@ -108,17 +108,5 @@ static void record_groups(struct cn_group_recorder *recorder, struct cn_map *key
 				"recorded already. Remove unused ones with coronet replica retire.",
 				g.name, CN_STATUS_ABSENT_CAP);
 		}
-	}
-}
-
-void cn_group_recorder_update(struct cn_group_recorder *recorder, struct cn_map *keys,
-	const struct cn_status *s, uint32_t n_records)
-{
-	/*
-	 * Without a quorum provider each side of a partition may write, and a merge keeps the keys
-	 * of one. A record must not make the other side lose what a program has written there.
-	 */
-	if (s->quorum != CN_STATUS_QUORUM_UNCOUNTED || s->members.n >= s->n_nodes) {
-		record_groups(recorder, keys, s, n_records);
 	}
 }

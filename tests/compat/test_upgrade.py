@@ -159,9 +159,9 @@ def verdict_on(run, group):
 
 
 def shared_ring(args, is_hot):
-    """Each node floods one group and sends short messages to another. No release knows the
+    """Each node floods one group and sends short messages to another. 0.8.0 does not know the
     short path of SAFE messages, and 0.7.0 cannot read a frame of short messages between two
-    fragments of a long one. So they must never get those."""
+    fragments of a long one either. So they must never get those."""
     def start_clients(*nodes):
         for nodeid, (group, load) in itertools.product(nodes, GROUPS.items()):
             run.client(nodeid, "--group", group, *load)
@@ -170,7 +170,7 @@ def shared_ring(args, is_hot):
     def unknown():
         return [run.fresh_figures(i)[f"srp.{name}"] for i in sorted(upgraded) for name in counters]
 
-    counters = ["acks_to_all", "safe_offers_accepted",
+    counters = [*["acks_to_all", "safe_offers_accepted"] * (args.old.name in ("0.7.0", "0.8.0")),
                 *["mcast_interleaved"] * (args.old.name == "0.7.0")]
     upgraded = set()
     with vsrun.Run(args.build, 3 if args.full else 2, hot_ring.POLLS if is_hot else None,

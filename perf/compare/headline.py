@@ -33,7 +33,7 @@ def beside_corosync(results: Results) -> str:
     return (f"{with_nodes('three sleeping daemons; encrypted UDP', table)}\n\nWith fast failure "
             "detection (`patience: short`), killing a daemon pauses delivery for "
             f"{ours}{cpus.mark(results, charts.KILL.section)}. Corosync takes "
-            f"{theirs}{tuned * bool(shortest.samples)}. As its replacement, Coronet keeps "
+            f"{theirs}{tuned * bool(shortest.samples)}. By default, Coronet keeps "
             "Corosync's timeouts.")
 
 

@@ -199,8 +199,7 @@ static int take_disk(struct request *request)
 		cn_settings.exclusive ? exclusive : (struct cn_record){.kind = CN_RECORD_CONNECT},
 		&client->id);
 	is_taking = false;
-	client->is_stale =
-		rc == 0 && cn_settings.exclusive && cn_staleness_has_changed(&client->reads);
+	client->is_stale = rc == 0 && cn_staleness_end_reads(&client->reads);
 	return rc;
 }
 
@@ -234,8 +233,7 @@ static int admit(struct request *request, bool writes)
 			nbdkit_error(
 				"a write is refused, since another client has overwritten what "
 				"this one had read; that one is barred now, so connect again. If "
-				"both "
-				"are meant to write, write exclusive=false on all nodes");
+				"both are meant to write, write exclusive=false on all nodes");
 			return -EPERM;
 		} else {
 			break;
@@ -329,6 +327,7 @@ void cn_connection_close(struct cn_connection *client)
 {
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	cn_nbd_server.n_clients--;
+	(void)cn_staleness_end_reads(&client->reads);
 	if (client->is_frozen) {
 		cn_freeze_end(&client->frozen);
 	}
@@ -446,8 +445,8 @@ static int inspect_fresh(struct cn_connection *client,
 		rc = admit(&request, false);
 		n_setbacks = count_setbacks();
 		rc = rc != 0 ? rc : await_fresh_volume(&request);
-		if (client->id == 0) {
-			cn_staleness_note_read(&client->reads, cn_copy.applied.index, offset, len);
+		if (client->id == 0 && cn_settings.exclusive && !client->is_read_only) {
+			cn_staleness_note_read(&client->reads, client->size, offset, len);
 		}
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		is_whole = rc != 0 || inspect(buf, len, offset);

@@ -212,7 +212,7 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 
 		cn_volume_apply(&written);
 		cn_witness_record_write(&witnesses, &written);
-		cn_staleness_note_write(write->index, record.client, record.offset, record.len);
+		cn_staleness_note_write(record.client, record.offset, record.len);
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_CONNECT_EXCLUSIVE &&
 		   record.client == 0) {
 		cn_copy.exclusive_since = cn_record_opened(&record, write->index);
@@ -436,7 +436,7 @@ void cn_copy_restored(uint64_t index)
 	cn_copy.restored_at = index;
 	cn_copy.exclusive_since =
 		cn_copy.applied.state.is_exclusive ? cn_copy.applied.state.first_client : 0;
-	cn_staleness_note_write(index, 0, 0, cn_copy_size());
+	cn_staleness_note_write(0, 0, cn_copy_size());
 }
 
 void cn_copy_open(struct coronet_replica_config *config)

@@ -1,25 +1,35 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The last write to each slot; see staleness.h. */
+/* Overwritten reads and writes; see staleness.h. */
 #include "apps/disk/staleness.h"
 
 #include "apps/disk/settings.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define TRACKED_LEN 4096u /**< of a block [bytes] */
+#define TRACKED_LEN     4096u /**< of a block [bytes] */
+#define BOOT_SECTOR_LEN 512u
 
 struct cn_open_writes cn_open_writes = {TAILQ_HEAD_INITIALIZER(cn_open_writes.list)};
-static uint64_t written_at[CN_STALENESS_SLOTS];
+static LIST_HEAD(, cn_read_set) read_sets;
 
-static uint64_t count_slots(uint64_t offset, uint64_t len)
+static uint64_t end_block(const struct cn_read_set *set, uint64_t offset, uint64_t len)
 {
-	const uint64_t n = (offset % TRACKED_LEN + len + TRACKED_LEN - 1) / TRACKED_LEN;
-
-	return n < CN_STALENESS_SLOTS ? n : CN_STALENESS_SLOTS;
+	return len != 0 ? cn_disk_min(howmany(offset + len, TRACKED_LEN), set->n_blocks) : 0;
 }
 
-void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, uint64_t len)
+static void mark_overwritten(struct cn_read_set *set, uint64_t offset, uint64_t len)
+{
+	for (uint64_t b = offset / TRACKED_LEN, end = end_block(set, offset, len); b < end; b++) {
+		if (isset(set->is_read, b) && isclr(set->is_changed, b)) {
+			setbit(set->is_changed, b);
+			set->n_changed++;
+		}
+	}
+}
+
+void cn_staleness_note_write(uint64_t client, uint64_t offset, uint64_t len)
 {
 	for (struct cn_open_write *w = TAILQ_FIRST(&cn_open_writes.list); w;
 		w = TAILQ_NEXT(w, link)) {
@@ -34,27 +44,45 @@ void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, u
 			memset(w->is_overwritten + (from - w->offset), true, to - from);
 		}
 	}
-	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {
-		written_at[(offset / TRACKED_LEN + i) % CN_STALENESS_SLOTS] = index;
+	for (struct cn_read_set *set = LIST_FIRST(&read_sets); set; set = LIST_NEXT(set, link)) {
+		mark_overwritten(set, offset, len);
 	}
 }
 
-void cn_staleness_note_read(struct cn_read_set *set, uint64_t index, uint64_t offset, uint64_t len)
+void cn_staleness_note_read(struct cn_read_set *set, uint64_t size, uint64_t offset, uint64_t len)
 {
-	set->since = set->since != 0 ? set->since : index;
-	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {
-		const uint64_t slot = (offset / TRACKED_LEN + i) % CN_STALENESS_SLOTS;
-
-		set->slots[slot / 64] |= UINT64_C(1) << slot % 64;
+	/* The target of a live migration probes the boot sector long before its guest runs, and
+	 * keeps none of it. What it does keep, such as an image's tables, it reads again. */
+	if (offset == 0 && len == BOOT_SECTOR_LEN) {
+		return;
 	}
-}
-
-bool cn_staleness_has_changed(const struct cn_read_set *set)
-{
-	for (uint64_t slot = 0; slot < CN_STALENESS_SLOTS; slot++) {
-		if ((set->slots[slot / 64] >> slot % 64 & 1) && written_at[slot] > set->since) {
-			return true;
+	if (set->is_read == NULL) {
+		set->n_blocks = howmany(size, TRACKED_LEN);
+		set->is_read = calloc(howmany(set->n_blocks, NBBY), 1);
+		set->is_changed = calloc(howmany(set->n_blocks, NBBY), 1);
+		if (set->is_read == NULL || set->is_changed == NULL) {
+			cn_disk_exit(CN_EXIT_FAILED, "no memory to track a client's reads");
+		}
+		LIST_INSERT_HEAD(&read_sets, set, link);
+	}
+	for (uint64_t b = offset / TRACKED_LEN, end = end_block(set, offset, len); b < end; b++) {
+		setbit(set->is_read, b);
+		if (isset(set->is_changed, b)) {
+			set->is_changed[b / NBBY] ^= (uint8_t)(1u << b % NBBY);
+			set->n_changed--;
 		}
 	}
-	return false;
+}
+
+bool cn_staleness_end_reads(struct cn_read_set *set)
+{
+	const bool has_changed = set->n_changed != 0;
+
+	if (set->is_read != NULL) {
+		LIST_REMOVE(set, link);
+	}
+	free(set->is_read);
+	free(set->is_changed);
+	*set = (struct cn_read_set){0};
+	return has_changed;
 }

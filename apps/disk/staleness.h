@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether what a client has read was overwritten since. Blocks share the slots of a table, so the
- * answer can be a wrong yes, but never a wrong no. Also, exactly, what later clients have written
- * where a write is still open. The owner is whoever holds the server's lock.
+ * What was overwritten after a client had read it, or where a client's write is still open. The
+ * owner is whoever holds the server's lock.
  */
 #ifndef CN_DISK_STALENESS_H
 #define CN_DISK_STALENESS_H
@@ -11,12 +10,13 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#define CN_STALENESS_SLOTS 16384u
-
-/** All zero before the first read. */
+/** What a client has read before its first write, with a bit for each block. All zero at first. */
 struct cn_read_set {
-	uint64_t since; /**< the index that was applied at the first read */
-	uint64_t slots[CN_STALENESS_SLOTS / 64];
+	uint64_t n_blocks;
+	uint8_t *is_read;    /**< owned; NULL before the first read */
+	uint8_t *is_changed; /**< since its last read; owned */
+	uint64_t n_changed;
+	LIST_ENTRY(cn_read_set) link;
 };
 
 /** A client's write on this node, from its arrival to its last verdict. */
@@ -34,13 +34,13 @@ extern struct cn_open_writes {
 	TAILQ_HEAD(, cn_open_write) list; /**< in the order of their tickets */
 } cn_open_writes;
 
-/** The record at this index has changed a range. @param client 0 if unknown @role owner */
-void cn_staleness_note_write(uint64_t index, uint64_t client, uint64_t offset, uint64_t len);
+/** A record has changed a range. @param client 0 if unknown @role owner */
+void cn_staleness_note_write(uint64_t client, uint64_t offset, uint64_t len);
 
-/** The client is about to read a range, with the records up to `index` applied. @role owner */
-void cn_staleness_note_read(struct cn_read_set *set, uint64_t index, uint64_t offset, uint64_t len);
+/** The client is about to read a range. @param size of its disk [bytes] @role owner */
+void cn_staleness_note_read(struct cn_read_set *set, uint64_t size, uint64_t offset, uint64_t len);
 
-/** @return true if a range in the set may have changed since the first read @role owner */
-bool cn_staleness_has_changed(const struct cn_read_set *set);
+/** Empties the set. @return true if a block has changed since its last read @role owner */
+bool cn_staleness_end_reads(struct cn_read_set *set);
 
 #endif

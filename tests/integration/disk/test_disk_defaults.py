@@ -3,9 +3,12 @@
 """Without any parameter, the replicated disk bars a client that has a successor, and refuses an
 export that it does not have. Real clients need no option for that."""
 
+import contextlib
 import errno
+import json
 import os
 import pathlib
+import socket
 import subprocess
 
 import harness  # noqa: F401
@@ -63,6 +66,45 @@ def nbdcopy_asks_for_several_connections(disk, _args):
     expect_safe(image.read_bytes() == data, "the copy differs")
 
 
+def a_virtual_machine_migrates(disk, _args):
+    """The target opens the disk while the source writes to the boot sector and to the tables."""
+    def start(node, form, *options):
+        path = os.path.join(disk.cluster.dir, f"{form}{node}.qmp")
+        machine = stack.enter_context(subprocess.Popen(
+            ["qemu-system-x86_64", "-m", "32", "-nodefaults", "-display", "none", "-S", "-qmp",
+             f"unix:{path},server=on,wait=off", "-device", "virtio-blk-pci,drive=d", "-drive",
+             f"file={disk.uri(node)},format={form},if=none,id=d,cache=none", *options],
+            stdout=subprocess.DEVNULL))
+        stack.callback(machine.kill)
+        monitor = stack.enter_context(socket.socket(socket.AF_UNIX))
+        vsrun.wait_for(lambda: monitor.connect_ex(path) == 0, 60, "QEMU has no monitor")
+        file = monitor.makefile("rw")
+        ask(file, "qmp_capabilities")
+        return file
+
+    def ask(machine, command, **arguments):
+        print(json.dumps({"execute": command, "arguments": arguments}), file=machine, flush=True)
+        return next(a for a in map(json.loads, machine) if "return" in a or "error" in a)["return"]
+
+    def write(machine, pattern):
+        ask(machine, "human-monitor-command",
+            **{"command-line": f'qemu-io d "write -f -P {pattern} 0 4k"'})
+
+    for form in "raw", "qcow2":
+        run("qemu-img", "create", "-f", form, disk.uri(1), "4M").check_returncode()
+        channel = f"unix:{disk.cluster.dir}/{form}"
+        with contextlib.ExitStack() as stack:
+            source, target = start(1, form), start(2, form, "-incoming", channel)
+            ask(source, "cont")
+            write(source, 1)
+            ask(source, "migrate", uri=channel)
+            ask(target, "cont")
+            vsrun.wait_for(lambda m=target: ask(m, "query-status")["running"], 60, "no migration")
+            write(target, 2)
+            done = run("qemu-io", "-r", "-f", form, "-c", "read -P 2 0 4k", disk.uri(3, "readonly"))
+            expect_safe(done.returncode == 0, f"the target could not write {form}: {done.stdout}")
+
+
 def a_disk_without_a_fence_must_be_asked_for(disk, _args):
     disk.parameters = dict.fromkeys(NODES, ["upgrade=false"])
     disk.start(1)
@@ -80,5 +122,5 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         *(part(function, SIZE, totem=TOTEM) for function in (
             a_client_that_wakes_changes_nothing, an_unknown_export_is_refused,
-            nbdcopy_asks_for_several_connections)),
+            nbdcopy_asks_for_several_connections, a_virtual_machine_migrates)),
         part(a_disk_without_a_fence_must_be_asked_for, SIZE, (), totem=TOTEM)])

@@ -58,6 +58,8 @@ static const char *search(FILE *file, const char *path, const char *user, struct
 		char *line = trim(buf, (size_t)len);
 		struct cn_psk key;
 
+		/* An empty file may be half written, but a comment withdraws the last key. */
+		why = line[0] == '#' && user[0] != '\0' ? NULL : why;
 		if (line[0] == '\0' || line[0] == '#') {
 			continue;
 		}

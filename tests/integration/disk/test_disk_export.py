@@ -115,7 +115,11 @@ def only_key_holders_are_served(args):
         expect_agent(site, "monitor", 0, psk_file=odd)
 
 
-def a_connection_ends_with_its_key(args):
+def a_comment_withdraws_the_last_key(args):
+    a_connection_ends_with_its_key(args, f"# qemu:{'1' * 64}\n")
+
+
+def a_connection_ends_with_its_key(args, text=f"qemu:{'2' * 64}\n"):
     """An empty file may be half written, so it only keeps new clients out."""
     def is_connected():
         return "10809" in site.shell(1, "ss -tn state established")
@@ -134,7 +138,7 @@ def a_connection_ends_with_its_key(args):
         expect_refused(site, tls_uri())
         for pattern in 2, 3:
             writes(pattern)
-        site.path(1, PSK_FILE).write_text(f"qemu:{'2' * 64}\n")
+        site.path(1, PSK_FILE).write_text(text)
         vsrun.wait_for(lambda: not is_connected(), 60, "the connection outlives its key")
         qemu.communicate("write -P 4 4k 4k\n", timeout=60)
         site.client(2).expect(4096, b"\3")
@@ -174,4 +178,4 @@ def nbdkit_without_a_socket(args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__.replace("_", " "), part) for part in (
         without_a_key_nothing_starts, only_key_holders_are_served, a_connection_ends_with_its_key,
-        cleartext_has_to_be_asked_for, nbdkit_without_a_socket)])
+        a_comment_withdraws_the_last_key, cleartext_has_to_be_asked_for, nbdkit_without_a_socket)])

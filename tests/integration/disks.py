@@ -39,12 +39,12 @@ class Preloaded(netns.Coronet):
 class Disks(Ring):
     """A cluster in which each node's state directory is a file system of its own."""
 
-    def __init__(self, args, n=3, others=None):
+    def __init__(self, args, n=3, others=None, quorum=QUORUM):
         kind = Preloaded.of_build(args.build)
         kind.shim = os.path.join(args.build, SHIM)
         self.tool = os.path.join(args.build, "apps", "coronet", "coronet")
         kinds = {i: kind for i in range(1, n + 1)} | (others or {})
-        super().__init__(args, kinds=kinds, extra=QUORUM)
+        super().__init__(args, kinds=kinds, extra=quorum)
         for i, node in self.nodes.items():
             self.run(i, ["mount", "-t", "tmpfs", "-o", "size=2m,nr_inodes=32", "disk",
                          node.state_dir])

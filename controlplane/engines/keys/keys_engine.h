@@ -111,6 +111,7 @@ struct cn_keys {
 	struct cn_file_health health;
 	uint64_t done;       /**< last ticket that the store has finished */
 	cn_ns hangs_at;      /**< when the next one has taken too long; CN_NEVER: there is none */
+	cn_ns tried_at;      /**< when a broken file was last begun anew */
 	cn_ns again_at;      /**< not before this is a broken file tried again */
 	uint64_t since_base; /**< bytes appended behind the last base */
 	uint64_t base;       /**< bytes of it */

@@ -17,6 +17,8 @@
 #define SLACK (4u << 20)
 /** So often at most a file that is broken is begun anew without a change. */
 #define AGAIN CN_MS(5000)
+/** The same with a change, which may need this disk for its acknowledgement. */
+#define AGAIN_FOR_CHANGE CN_MS(50)
 /** Poll interval while a write hangs. */
 #define HANG_POLL CN_SEC(1)
 
@@ -68,6 +70,7 @@ void cn_keys_log_background(struct cn_keys *k, const char *key)
 {
 	/* Otherwise each change in the cluster would have the whole table encoded, in vain. */
 	if (is_due(k)) {
+		k->again_at = cn_ns_min(k->again_at, k->tried_at + AGAIN_FOR_CHANGE);
 		cn_keys_wake(k);
 	} else {
 		(void)cn_keys_log_change(k, key); /* nobody waits for it */
@@ -80,6 +83,7 @@ static void mend(struct cn_keys *k)
 	cn_ns now = k->host->now(k->host->env);
 
 	if (now >= k->again_at) {
+		k->tried_at = now;
 		k->again_at = now + AGAIN;
 		(void)cn_keys_log_all(k); /* nobody waits for it */
 	}

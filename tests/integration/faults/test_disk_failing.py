@@ -6,6 +6,7 @@ cause, repeat no ring id, and catch up once the disk works again."""
 import os
 import select
 import signal
+import time
 import subprocess
 
 import harness  # noqa: F401
@@ -86,6 +87,21 @@ def failing_disk(args):
         expect("the log marks its gap", b"log lines were dropped here" in c.read(1, "log"), True)
         expect("exit statuses", set(c.stop().values()), {0})
     return "the last good files stay"
+
+
+def repaired_disk(args):
+    """A pair needs both disks. The first change after a fault does not wait for a timer."""
+    with Disks(args, 2, quorum="quorum {\nprovider: corosync_votequorum\ntwo_node: 1\n}\n") as c:
+        c.start()
+        c.wait_ring([1, 2])
+        expect("set", c.must(1, "set", "shared.a", "before"), OK)
+        for i in (1, 2):
+            c.fault(i, "fsync")
+            expect("set with a fault", c.must(1, "set", "shared.a", "x"), FAILED_OPERATION)
+            time.sleep(0.5)
+            c.fault(i)
+            time.sleep(0.5)
+            expect("set after the fault", c.must(1, "set", "shared.a", "after"), OK)
 
 
 def forgotten_ring(args):
@@ -171,7 +187,8 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("read-only", read_only), ("failing disk", failing_disk),
                        ("forgotten ring", forgotten_ring), ("hanging disk", hanging_disk),
-                       ("slow majority", slow_majority), ("beside Corosync", beside_corosync)])
+                       ("repaired disk", repaired_disk), ("slow majority", slow_majority),
+                       ("beside Corosync", beside_corosync)])
 
 
 if __name__ == "__main__":

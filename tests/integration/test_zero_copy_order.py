@@ -91,6 +91,11 @@ def more_than_the_daemon_keeps_apart(args):
             expect(n_sent >= 200, f"only {n_sent} messages were accepted")
 
 
+def a_burst(args):
+    with sender(args) as play:
+        expect_equal("the accepted messages", play([(1, "zcb", SHORT)] * 2000, False), 2000)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__.replace("_", " "), part) for part in (
-        long_then_short, random_lists, more_than_the_daemon_keeps_apart)])
+        long_then_short, random_lists, more_than_the_daemon_keeps_apart, a_burst)])

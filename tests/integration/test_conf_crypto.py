@@ -83,7 +83,7 @@ def accepted(args: argparse.Namespace) -> None:
     """A key at the default path, and an application's own `keyfile`, ask for nothing."""
     with one_node(args) as c:
         for transport, lines, wanted in (
-                *ACCEPTED, ("knet", "}\napplication {\nkeyfile: /a\n}\ntotem {", "none none")):
+                *ACCEPTED, ("knet", "}\napp {\nkeyfile: /a\nsecauth: on\n}\ntotem {", "none none")):
             configure(c, 1, transport, lines)
             expect_equal(lines, of_file(args, c), wanted)
 

@@ -14,8 +14,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TOTEM "totem."
-
 /** A key that asks for encryption. */
 struct request {
 	const char *key;
@@ -47,7 +45,7 @@ static const char *name_of(const char *path)
 	return dot != NULL ? dot + 1 : path;
 }
 
-/** Applications may keep a `key` or `keyfile` of their own in their sections. */
+/** Applications may use any name in their own sections. */
 static bool is_meant_as(const struct cn_conf_item *e, const struct request *r)
 {
 	size_t section_len = strcspn(r->key, ".");
@@ -58,7 +56,7 @@ static bool is_meant_as(const struct cn_conf_item *e, const struct request *r)
 	if (cn_schema_find(e->path) != NULL) {
 		return strcmp(e->path, r->key) == 0;
 	}
-	if (r->off == NULL && strncmp(e->path, TOTEM, strlen(TOTEM)) != 0) {
+	if (name != e->path && !cn_schema_section_known(e->path, strcspn(e->path, "."))) {
 		return false;
 	}
 	/* The search is too slow for each of a large file's unknown keys. */

@@ -214,6 +214,9 @@ void cn_diagnose_peers_settings(const struct cn_status *s, struct cn_findings *f
 				told[k] = true;
 			}
 		}
+		if (p->differs == 0 && (p->flags & CN_STATUS_PEER_OTHER_PATIENCE) != 0) {
+			remedy = "write the same totem.patience on all nodes";
+		}
 		if (p->other_version) {
 			remedy = p->config_version < s->peer[me].config_version
 					 ? "copy this node's newer file there"

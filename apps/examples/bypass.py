@@ -60,8 +60,10 @@ class Ring:
                      f"    poll_core: {poll_cpu(node)}\n    idle: {idle}{crypto}")
             node.own_conf = os.path.join(node.dir, "corosync.conf")
             sections = self.network.prepare(node, label, key is not None)
+            # An embedded node would keep its state outside /tmp, and leave it behind.
+            sections += f"system {{\n    state_dir: {node.dir}/state\n}}\n"
             Path(node.own_conf).write_text(text.replace("transport: udpu", totem) + sections,
-                                           "ascii")
+                                           "utf-8")
 
     def restart(self, nodes: list[Node], label: str, key: Path | None = None) -> None:
         """Forms a ring of these nodes alone."""

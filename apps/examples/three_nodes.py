@@ -85,7 +85,6 @@ class Node:
             os.symlink(path, os.path.join(self.engines, os.path.basename(path)))
         libraries = glob.glob(f"{glob.escape(build)}/ipc-shm/lib/*/lib*.so")
         self.env = dict(os.environ, CORONET_RUNTIME_DIR=self.dir,
-                        STATE_DIRECTORY=os.path.join(self.dir, "state"),
                         LD_LIBRARY_PATH=":".join(sorted({os.path.dirname(p) for p in libraries})))
         # Set by bypass.py: the command that enters the daemon's namespace, and a file that
         # replaces the common configuration.

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
@@ -87,7 +88,21 @@ static bool is_higher(int from, int to, const char *name)
 	return read_number(from, name) > read_number(to, name);
 }
 
-static int import(int from, int to, uint32_t nodeid, bool is_for_corosync)
+/** A copy that stayed behind would come back, stale, if the new directory were emptied, or if an
+ * earlier release ran. A failure is ignored, since the old directory may be read-only. */
+static void leave_link(int from, const char *to_path, const char *name)
+{
+	char target[PATH_MAX + 32];
+
+	(void)snprintf(target, sizeof target, "%s/%s", to_path, name);
+	(void)unlinkat(from, TEMP, 0);
+	if (faccessat(from, name, F_OK, 0) == 0 && symlinkat(target, from, TEMP) == 0 &&
+		renameat(from, TEMP, from, name) == 0) {
+		(void)fsync(from);
+	}
+}
+
+static int import(int from, int to, const char *to_path, uint32_t nodeid, bool is_for_corosync)
 {
 	char ring_id[32];
 	char starts[32];
@@ -109,6 +124,9 @@ static int import(int from, int to, uint32_t nodeid, bool is_for_corosync)
 	if (rc == 0 && is_higher(from, to, ring_id)) {
 		rc = copy(from, to, ring_id);
 	}
+	if (rc == 0 && !is_for_corosync) {
+		leave_link(from, to_path, keys);
+	}
 	return rc == 0 ? 1 : rc;
 }
 
@@ -120,7 +138,7 @@ static int transfer(const char *from, const char *to, uint32_t nodeid, bool is_f
 		return 0; /* no daemon of this user has kept state there */
 	}
 	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, nodeid, is_for_corosync);
+	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, to, nodeid, is_for_corosync);
 	cn_descriptor_close(&to_fd);
 	(void)close(from_fd);
 	return rc;

@@ -13,7 +13,8 @@
 /**
  * If `from` has a higher ring id of the node than `to`, copies it, the count of starts if that is
  * higher too, and the shared keys and the tracked expected votes unless those of `to` are newer.
- * `from` is not changed. An interrupted import is completed by the next one.
+ * The keys in `from` become a link to those in `to`. An interrupted import is completed by the
+ * next one.
  *
  * @return 1: copied; 0: nothing to do; -errno
  * @role any

@@ -19,6 +19,24 @@ divert()
 	done
 }
 
+ring_id()
+{
+	number=$(od -A n -t u8 -N 8 "$1" 2>/dev/null) || true
+	echo $((${number:-0}))
+}
+
+# Deletes what must not replace a file of /var/lib/coronet: a link to that file, which coronetd has
+# made, and a lower ring id, which would be used again.
+drop_outdated()
+{
+	find /var/lib/corosync/ -maxdepth 1 -lname '/var/lib/coronet/*' -delete
+	for file in /var/lib/corosync/ringid_*; do
+		if [ "$(ring_id "$file")" -lt "$(ring_id "/var/lib/coronet/${file##*/}")" ]; then
+			rm "$file"
+		fi
+	done
+}
+
 # Corosync's postrm runs `rm -rf /var/lib/corosync`, which then removes only a link. A mount point
 # stays, as does a link that the administrator has made; coronetd copies the state from there.
 protect()
@@ -27,6 +45,7 @@ protect()
 	mkdir -p /var/lib/coronet
 	if [ -d /var/lib/corosync ] && [ ! -L /var/lib/corosync ] &&
 		! mountpoint -q /var/lib/corosync; then
+		drop_outdated
 		cp -a -u /var/lib/corosync/. /var/lib/coronet/
 		rm -r /var/lib/corosync
 	fi
@@ -41,6 +60,7 @@ unprotect()
 	# coronetd goes on using its own directory.
 	if [ -d /var/lib/coronet ]; then
 		mkdir -p /var/lib/corosync
+		drop_outdated
 		find /var/lib/coronet/ -maxdepth 1 -type f -exec cp -a -u -t /var/lib/corosync/ {} +
 	fi
 	divert --remove

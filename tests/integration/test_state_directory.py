@@ -86,7 +86,7 @@ def purge(args, **variables):
 
 
 def back_and_forth(args):
-    """Corosync runs in between, beside the stale keys that were imported from its directory."""
+    """Corosync runs in between, in the directory from which the keys were imported."""
     with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
         ring = h.up()
         h.paint()
@@ -95,21 +95,42 @@ def back_and_forth(args):
         h.resumes(ring)
         h.paint("green")
         h.stop()
+        expect_kept("an earlier release would find the current keys",
+                    os.readlink(h.path("/var/lib/corosync/shared_keys_1")),
+                    "/var/lib/coronet/shared_keys_1")
         ring = h.ring_id("/var/lib/corosync") + 5000
         h.path("/var/lib/corosync/ringid_1").write_bytes(ring.to_bytes(8, sys.byteorder))
         h.resumes(ring, b"green".hex())
 
 
-def container(args):
+def container(args, command=("mount", "--bind")):
     """Only /var/lib/corosync is a volume."""
     with Host(args) as h:
-        h.path("/var/lib/corosync").mkdir()
-        h.run(1, ["mount", "--bind", h.nodes[1].state_dir, "/var/lib/corosync"])
+        if command[0] == "mount":
+            h.path("/var/lib/corosync").mkdir()
+        h.run(1, [*command, h.nodes[1].state_dir, "/var/lib/corosync"])
         ring = h.up()
         h.paint()
         h.stop()
         shutil.rmtree(h.path("/var/lib/coronet"), ignore_errors=True)
         h.resumes(ring)
+
+
+def package_swap(args):
+    """The scripts of coronet-corosync meet a link to the keys, and a newer but lower ring id."""
+    script = Path(__file__).parents[2] / "debian/local/swap.sh"
+    with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.kind.variables = {}
+        ring = h.resumes(ring)
+        h.stop()
+        h.path("/var/lib/corosync/ringid_1").write_bytes((1).to_bytes(8, sys.byteorder))
+        for function in "protect", "unprotect":
+            h.run(1, ["sh", "-ec", f'. "$0"; divert() {{ :; }}; {function}', str(script)])
+            ring = h.resumes(ring)
+            h.stop()
 
 
 def reboot(args, is_embedded=True, **variables):
@@ -134,5 +155,7 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
         ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container),
+        ("container with a link", lambda args: container(args, ("ln", "-s"))),
+        ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -62,10 +62,12 @@ static void choose_builtin(const struct cn_conf_env *e, const char *old, char re
 	append_name(e, ret);
 }
 
-/** The first directory that systemd passes, or nothing. An application has its own files there. */
-static void choose_passed(const struct cn_conf_env *e, char ret[TEXT_MAX])
+/** The first directory that systemd passes, or nothing. An application has its own files there, and
+ * may restore them from a backup. So its node goes there only for lack of another lasting place. */
+static void choose_passed(const struct cn_conf_env *e, const char *old, char ret[TEXT_MAX])
 {
-	const int len = e->state_dirs != NULL ? (int)strcspn(e->state_dirs, ":") : 0;
+	const bool is_used = !e->is_embedded || (!e->root && is_volatile(e, old));
+	const int len = is_used && e->state_dirs != NULL ? (int)strcspn(e->state_dirs, ":") : 0;
 
 	ret[0] = '\0';
 	if (len != 0) {
@@ -94,7 +96,7 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 			e->runtime_dir != NULL ? e->runtime_dir : CN_CONF_RUNTIME_DIR);
 	}
 	choose_builtin(e, old, builtin);
-	choose_passed(e, passed);
+	choose_passed(e, old, passed);
 	err = cn_conf_string(&c->state_dir, passed[0] != '\0' ? passed : builtin);
 	if (err == 0 && strcmp(c->state_dir, CN_CONF_STATE_DIR) == 0) {
 		c->corosync_state_dir = CN_CONF_COROSYNC_STATE_DIR;

@@ -263,8 +263,10 @@ static bool mounts_corosync_state(void)
 	struct statx st;
 
 	return access(CN_CONF_STATE_DIR, F_OK) != 0 &&
-	       statx(AT_FDCWD, CN_CONF_COROSYNC_STATE_DIR, 0, 0, &st) == 0 &&
-	       (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+	       access(CN_CONF_COROSYNC_STATE_DIR, F_OK) == 0 &&
+	       statx(AT_FDCWD, CN_CONF_COROSYNC_STATE_DIR, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) ==
+		       0 &&
+	       (S_ISLNK(st.stx_mode) || (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
 }
 
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)

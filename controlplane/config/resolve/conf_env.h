@@ -15,8 +15,7 @@
 #define CN_CONF_STATE_DIR          "/var/lib/coronet"
 #define CN_CONF_COROSYNC_STATE_DIR "/var/lib/corosync"
 /** Follows the cause for which a state directory cannot be created. */
-#define CN_CONF_STATE_DIR_REMEDY \
-	"; write StateDirectory=NAME into the unit, or state_dir: PATH into the section system"
+#define CN_CONF_STATE_DIR_REMEDY "; write state_dir: PATH into the section system"
 
 struct cn_conf_job;
 

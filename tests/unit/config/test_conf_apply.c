@@ -478,6 +478,9 @@ static void cn_conf_apply__state_dir__survives_a_reboot_unless_written(void **st
 		{{.runtime_dir = "/run/a", .state_dirs = "/s:/t"}, "", "/s"},
 		{{.runtime_dir = "/run/a", .state_dirs = "/s:/t", .is_embedded = true}, "",
 			"/s/coronet/run-a"},
+		{{.runtime_dir = "/r", .state_dirs = "/s", .is_embedded = true}, "", "/r/state"},
+		{{.runtime_dir = "/run/a", .state_dirs = "/s", .is_embedded = true, .root = true},
+			"", "/var/lib/coronet/run-a"},
 		{{.runtime_dir = "/r"}, "system {\nstate_dir: /x\n}\n", "/x"},
 	};
 

@@ -54,6 +54,9 @@ enum cn_file_kind cn_format_parse_name(const char *name, uint64_t *ret_number)
 		strcmp(name, CN_WATERMARK_FILE) == 0 || strcmp(name, "lost+found") == 0) {
 		return CN_FILE_IGNORED;
 	}
+	if (strcmp(name, "coronet") == 0) {
+		return CN_FILE_IGNORED; /* an embedded node's state, if this is $STATE_DIRECTORY */
+	}
 	return CN_FILE_FOREIGN;
 }
 

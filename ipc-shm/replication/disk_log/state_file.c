@@ -26,7 +26,6 @@ struct listing {
 	uint64_t last_segment;
 	uint64_t first_snapshot; /**< a later one may be unfinished */
 	uint64_t highest;
-	bool has_node_state; /**< of an embedded node, if this is $STATE_DIRECTORY */
 };
 
 static void keep_lowest(uint64_t *lowest, uint64_t number)
@@ -45,7 +44,6 @@ static void note_name(void *context, const char *name)
 	if (kind == CN_FILE_STATE) {
 		listing->has_state_file = true;
 	} else if (kind == CN_FILE_FOREIGN) {
-		listing->has_node_state |= strcmp(name, "coronet") == 0;
 		(void)snprintf(listing->foreign, sizeof listing->foreign, "%s", name);
 	} else if (kind == CN_FILE_SNAPSHOT) {
 		keep_lowest(&listing->first_snapshot, number);
@@ -347,14 +345,6 @@ int cn_store_read_state(struct cn_store *store)
 	if (rc < 0) {
 		(void)cn_store_cannot(store, CN_IO_UNAVAILABLE, NULL, "list", rc);
 		return rc;
-	}
-	/* A restore would set the node's ring id back, and a missing mount hide its group records.
-	 */
-	if (listing.has_node_state) {
-		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
-			"an embedded node keeps its state in coronet/NAME here; move that out, and "
-			"write state_dir: PATH into the section system");
-		return -ENOTEMPTY;
 	}
 	if (listing.has_state_file) {
 		rc = read_state_file(store);

@@ -94,8 +94,6 @@ def foreign(args):
     refused(args, path, "it is empty")
     (path / "notes\033[2J").write_text("mine")
     refused(args, path, 'holds "notes?[2J" and no replica')
-    (path / "coronet").mkdir()
-    replica(args, VERBS[0], path, status=2, says="write state_dir: PATH into the section system")
     for verb in VERBS:
         replica(args, verb, path / "none", status=2, says="No such file or directory")
     expect(not (path / "none").exists(), "a directory was made")

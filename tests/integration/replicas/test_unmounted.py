@@ -113,7 +113,15 @@ def new_hosts(args: argparse.Namespace) -> None:
         expect_equal("the new group's index", g.running[3].wait_ready(1)["index"], "0")
 
 
+def beside_node_state(args: argparse.Namespace) -> None:
+    """An embedded node creates its folder in $STATE_DIRECTORY before the replica opens that."""
+    with Ledgers(args, rate=50) as g:
+        for node in g.nodes:
+            os.makedirs(os.path.join(g.directory(node), "coronet", "run-orders"))
+        begin(g, *g.nodes)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         ("reboot", reboot), ("embedded", embedded_reboot), ("retired", retired),
-        ("new hosts", new_hosts)])
+        ("new hosts", new_hosts), ("beside a node's state", beside_node_state)])

@@ -68,13 +68,15 @@ static int copy(int from, int to, const char *name)
 	return rc;
 }
 
-/** A daemon rewrites its shared keys at each start, so the later file is that of the last run. */
+/** A daemon rewrites its shared keys at each start, so the later file is that of the last run.
+ * A link is always replaced, or two links could come to point at each other. */
 static int copy_if_newer(int from, int to, const char *name)
 {
 	struct stat theirs;
 	struct stat ours;
 
-	if (fstatat(from, name, &theirs, 0) == 0 && fstatat(to, name, &ours, 0) == 0 &&
+	if (fstatat(from, name, &theirs, 0) == 0 &&
+		fstatat(to, name, &ours, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISLNK(ours.st_mode) &&
 		(theirs.st_mtim.tv_sec != ours.st_mtim.tv_sec
 				? theirs.st_mtim.tv_sec < ours.st_mtim.tv_sec
 				: theirs.st_mtim.tv_nsec <= ours.st_mtim.tv_nsec)) {

@@ -103,6 +103,20 @@ def back_and_forth(args):
         h.resumes(ring, b"green".hex())
 
 
+def back_over_the_link(args):
+    """The unit of 0.9.0 names Corosync's directory again, whose copy of the ring id lags."""
+    with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.kind.variables = {}
+        ring = h.resumes(ring)
+        h.stop()
+        h.path("/var/lib/corosync/ringid_1").write_bytes((1).to_bytes(8, sys.byteorder))
+        h.kind.variables = {"STATE_DIRECTORY": "/var/lib/corosync"}
+        h.resumes(ring)
+
+
 def container(args, command=("mount", "--bind")):
     """Only /var/lib/corosync is a volume."""
     with Host(args) as h:
@@ -156,6 +170,6 @@ if __name__ == "__main__":
         ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
         ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container),
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
-        ("package swap", package_swap),
+        ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -125,6 +125,7 @@ coronet dpdk capture -w {dir}/b.pcapng -c 1 -s 128
 coronet-bench arrivals --json --members 2 --count 20 --rate 200 & coronet-bench receive --members 2
 """.strip().splitlines()
 SINCE_0_8_0 = ["coronet init --patience short --config {dir}/p.conf --key {dir}/p.key 10.77.0.1"]
+SINCE_0_9_0 = ["coronet doctor --speed", "coronet doctor --speed --json"]
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -180,6 +181,7 @@ def commands(args):
     lines += SINCE_0_6_0 if args.old.name in release.since("0.6.0") else []
     lines += SINCE_0_7_0 if args.old.name in release.since("0.7.0") else []
     lines += SINCE_0_8_0 if args.old.name in release.since("0.8.0") else []
+    lines += SINCE_0_9_0 if args.old.name in release.since("0.9.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

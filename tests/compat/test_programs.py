@@ -37,6 +37,8 @@ def files(args):
                 for path in paths if not MINOR_VERSION.search(path)}
 
     old = installed(args.old)
+    for name in "udpu", "multicast":  # withdrawn, as the release notes say
+        old.pop(f"PREFIX/share/doc/coronet/examples/{name}.conf", None)
     release.require(surface.compare(old, installed(args.new)))
     return f"{len(old)} files"
 

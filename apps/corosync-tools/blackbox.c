@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define STATE_DIR "/var/lib/coronet"
+#define STATE_DIR "/var/lib/corosync"
 /** A shell's status for a command that it does not find. */
 #define NOT_FOUND 127
 

@@ -90,21 +90,21 @@ static bool is_higher(int from, int to, const char *name)
 	return read_number(from, name) > read_number(to, name);
 }
 
-/** A copy that stayed behind would come back, stale, if the new directory were emptied, or if an
- * earlier release ran. A failure is ignored, since the old directory may be read-only. */
-static void leave_link(int from, const char *to_path, const char *name)
+/** Replaces `name` in a directory by a link to the same name in another. A failure is ignored,
+ * since the directory may be read-only. */
+static void link_to(int dir, const char *other, const char *name)
 {
 	char target[PATH_MAX + 32];
 
-	(void)snprintf(target, sizeof target, "%s/%s", to_path, name);
-	(void)unlinkat(from, TEMP, 0);
-	if (faccessat(from, name, F_OK, 0) == 0 && symlinkat(target, from, TEMP) == 0 &&
-		renameat(from, TEMP, from, name) == 0) {
-		(void)fsync(from);
+	(void)snprintf(target, sizeof target, "%s/%s", other, name);
+	(void)unlinkat(dir, TEMP, 0);
+	if (symlinkat(target, dir, TEMP) == 0) {
+		(void)renameat(dir, TEMP, dir, name);
 	}
 }
 
-static int import(int from, int to, const char *to_path, uint32_t nodeid, bool is_for_corosync)
+/** @param current path of the directory in which the node runs */
+static int import(int from, int to, const char *current, uint32_t nodeid, bool is_for_corosync)
 {
 	char ring_id[32];
 	char starts[32];
@@ -124,10 +124,16 @@ static int import(int from, int to, const char *to_path, uint32_t nodeid, bool i
 		rc = copy(from, to, starts);
 	}
 	if (rc == 0 && is_higher(from, to, ring_id)) {
+		if (is_for_corosync) {
+			link_to(to, current, "fdata"); /* corosync-blackbox looks only there */
+		}
 		rc = copy(from, to, ring_id);
 	}
-	if (rc == 0 && !is_for_corosync) {
-		leave_link(from, to_path, keys);
+	/* Keys that stayed behind would come back, stale, if the new directory were emptied, or if
+	 * an earlier release ran. */
+	if (rc == 0 && !is_for_corosync && faccessat(from, keys, F_OK, 0) == 0) {
+		link_to(from, current, keys);
+		(void)fsync(from);
 	}
 	return rc == 0 ? 1 : rc;
 }
@@ -140,7 +146,9 @@ static int transfer(const char *from, const char *to, uint32_t nodeid, bool is_f
 		return 0; /* no daemon of this user has kept state there */
 	}
 	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, to, nodeid, is_for_corosync);
+	int rc = to_fd < 0 ? -errno
+			   : import(from_fd, to_fd, is_for_corosync ? from : to, nodeid,
+				     is_for_corosync);
 	cn_descriptor_close(&to_fd);
 	(void)close(from_fd);
 	return rc;

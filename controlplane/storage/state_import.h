@@ -23,7 +23,8 @@ CN_MUST_CHECK int cn_state_import(const char *from, const char *to, uint32_t nod
 
 /**
  * Copies the node's ring id and the tracked expected votes, so that a return to Corosync reuses no
- * ring id. Creates `to`. A failure is ignored: this node does not depend on the copies.
+ * ring id. Creates `to`, with a link to the flight recorders. A failure is ignored: this node does
+ * not depend on the copies.
  *
  * @return nothing
  * @role helper

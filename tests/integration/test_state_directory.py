@@ -81,7 +81,10 @@ def purge(args, **variables):
         ring = h.resumes(ring)
         shutil.rmtree(h.path("/var/lib/corosync"))
         h.stop()
-        expect_equal("Corosync's files", os.listdir(h.path("/var/lib/corosync")), ["ringid_1"])
+        expect_equal("Corosync's files", sorted(os.listdir(h.path("/var/lib/corosync"))),
+                     ["fdata", "ringid_1"])
+        expect_equal("what corosync-blackbox reads", os.readlink(h.path("/var/lib/corosync/fdata")),
+                     "/var/lib/coronet/fdata")
         expect(h.ring_id("/var/lib/corosync") >= ring, "Corosync would reuse a ring id")
 
 

@@ -25,7 +25,7 @@ static void shut_out_others(int directory, const char *name, mode_t type)
 	/* A file system without modes refuses, and the disk runs on. */
 	if (fstatat(directory, name, &st, 0) == 0 && (st.st_mode & (S_IFMT | S_ISVTX)) == type &&
 		(st.st_mode & (S_IRWXG | S_IRWXO)) != 0 && st.st_uid == geteuid()) {
-		(void)fchmodat(directory, name, st.st_mode & (S_ISGID | S_IRWXU), 0);
+		(void)!fchmodat(directory, name, st.st_mode & (S_ISGID | S_IRWXU), 0);
 	}
 }
 

@@ -21,7 +21,7 @@
 
 /** How long a ring is watched. An idle replica takes two seconds to notice that its disk hangs. */
 #define WATCH (CN_REPLICA_REPORT_INTERVAL * 5 / 2)
-/** An attempt gives up if the ring has not been steady for that long within this time. */
+/** An attempt gives up if no ring that stays steady has begun within this time. */
 #define ATTEMPT_MAX CN_SEC(10)
 #define LOOK_MS     100
 /** Largest value of --wait: a week. */
@@ -152,7 +152,11 @@ static bool watch(struct cn_stop_question *q, FILE *out, enum cn_stop_answer *re
 			silent = status.silent;
 			crashed = status.crashed;
 		}
-		if (cn_clock_now() >= give_up_at) {
+		/* A ring that has formed in time is watched to the end, or a failure that it has
+		 * just settled would get no answer. */
+		if (cn_clock_now() >= (since != 0 && since < give_up_at
+						      ? CN_MAX(give_up_at, since + 2 * WATCH)
+						      : give_up_at)) {
 			if (cn_clock_now() < status.written_ns + WATCH) {
 				*ret = cn_stop_check_unsteady(&silent, &crashed, q, out);
 			} else {

@@ -7,14 +7,44 @@
 #include "dataplane/detector/choice/clique.h"
 #include "rings/base/ids.h"
 
-/** A path is assumed to work unless the status shows a fault. The status shows none for a member
- * without heartbeats. */
+/** knet's pings show this node's own paths, also those to a member without heartbeats. */
+static bool are_links_down(const struct cn_status *s, uint32_t id)
+{
+	const struct cn_status_node *n = s->node;
+	bool is_any_down = false;
+
+	while (n < s->node + s->n_nodes && n->id != id) {
+		n++;
+	}
+	for (uint32_t i = 0; n < s->node + s->n_nodes && i < CN_STATUS_LINKS; i++) {
+		if (n->link[i].state == CN_STATUS_LINK_UP) {
+			return false;
+		}
+		is_any_down |= n->link[i].state == CN_STATUS_LINK_DOWN;
+	}
+	return is_any_down;
+}
+
+static bool sends_heartbeats(const struct cn_status *s, uint32_t id)
+{
+	const uint32_t idx = cn_status_peer_index(s, id);
+
+	return idx != s->n_peers && s->peer[idx].state != CN_STATUS_PEER_CLASSIC &&
+	       s->peer[idx].state != CN_STATUS_PEER_UNKNOWN;
+}
+
+/** A path is assumed to work unless the status shows a fault. */
 static bool hears(const struct cn_status *s, uint32_t receiver, uint32_t sender)
 {
 	const uint32_t *id = s->members.id;
 	const uint32_t to = cn_status_peer_index(s, id[receiver]);
 	const uint32_t from = cn_status_peer_index(s, id[sender]);
 
+	if (id[receiver] == s->node_id
+			? are_links_down(s, id[sender])
+			: id[sender] == s->node_id && are_links_down(s, id[receiver])) {
+		return false;
+	}
 	return to == s->n_peers || from == s->n_peers ||
 	       (!cn_status_is_broken(s, to, from) &&
 		       (cn_status_path(s, to, from)->flags & CN_STATUS_PATH_SILENT) == 0);
@@ -70,4 +100,26 @@ struct cn_status_ids cn_next_ring_left_out(const struct cn_status *s, const uint
 		name_paths(s, i, &ring.nodes, out);
 	}
 	return left_out;
+}
+
+void cn_next_ring_name_unknown(
+	const struct cn_status *s, const struct cn_status_ids *gone, FILE *out)
+{
+	struct cn_status_ids unknown = {0};
+	uint32_t n_staying = 0;
+
+	for (const uint32_t *id = s->members.id; id < s->members.id + s->members.n; id++) {
+		if (!cn_ids_has(gone->id, gone->n, *id)) {
+			n_staying++;
+			unknown.id[unknown.n] = *id;
+			unknown.n += !sends_heartbeats(s, *id);
+		}
+	}
+	if (!s->watches_all && unknown.n != 0 && n_staying > 1) {
+		(void)fprintf(out,
+			"No heartbeats show the paths between %s and the other nodes. On knet, ask "
+			"on "
+			"each node that stays too, or run corosync-cfgtool -s there.\n",
+			cn_status_text_nodes(&unknown).text);
+	}
 }

@@ -21,4 +21,8 @@
 struct cn_status_ids cn_next_ring_left_out(const struct cn_status *s, const uint32_t *votes,
 	const struct cn_status_ids *gone, FILE *out);
 
+/** Writes a line if members stay whose paths the status does not show. @role any */
+void cn_next_ring_name_unknown(
+	const struct cn_status *s, const struct cn_status_ids *gone, FILE *out);
+
 #endif

@@ -209,6 +209,12 @@ enum cn_stop_answer cn_stop_check(
 	add_nodes(&after.nodes, &left_out);
 	answer = check_quorum(s, &after, &gone, out);
 	name_silent(&s->silent, &s->crashed, out);
+	/* Pacemaker fences a node that leaves the ring unasked, even if the others keep quorum. */
+	if (gone.n != q->nodes.n) {
+		answer = CN_STOP_NO;
+	} else if (answer == CN_STOP_YES) {
+		cn_next_ring_name_unknown(s, &gone, out);
+	}
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		enum cn_stop_answer of_group = check_group(s, &g, &after, out);
 

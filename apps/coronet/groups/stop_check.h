@@ -19,8 +19,8 @@ struct cn_stop_question {
 };
 
 /**
- * Tells whether the ring keeps quorum, and every group its majority, without the nodes and the
- * members that the next ring would leave out.
+ * Tells whether the next ring has all members but the nodes, and keeps quorum, and whether every
+ * group keeps its majority.
  *
  * @param s   valid, and of a ring that has been synchronised since q->since_ns
  * @param out gets a line for each objection, and for each doubt that blocks nothing

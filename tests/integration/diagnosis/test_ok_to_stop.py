@@ -8,6 +8,7 @@ import time
 
 import harness  # noqa: F401
 import findings
+import netns
 import vsrun
 from checks import expect
 from clusterconf import Knet
@@ -86,13 +87,34 @@ def deaf_member(args: argparse.Namespace, transport: str | Knet) -> None:
 
 
 def votes_to_spare(args: argparse.Namespace) -> None:
-    """Three of five remain, and they are those that the command has foreseen."""
+    """Three of five would keep quorum, but node 3 would be fenced, as the stop then shows."""
     with Watched(args, BRIEF, nodes=5) as run:
         run.start()
         break_path(run)
         findings.finds(run, 4, "link", r"\b1\b.*\b3\b")
-        answers(run, 4, 4, SAFE, f"{LEAVES_3} 1")
+        answers(run, 4, 4, UNSAFE, f"{LEAVES_3} 1")
         stop(run, 4, [1, 2, 5])
+
+
+def beside_corosync(args: argparse.Namespace) -> None:
+    """Node 3 runs Corosync, and only knet's pings show that node 1 has lost it."""
+    ours = netns.Coronet.of_build(args.build)
+    with vsrun.Run(args.build, 4, {"token": 3000}, transport=Knet(), extra=findings.VOTEQUORUM,
+                   kind={1: ours, 2: ours, 3: netns.Corosync(), 4: ours}) as run:
+        run.up()
+        answers(run, 1, 4, SAFE, "paths between node 3 and the other nodes")
+        break_path(run)
+        findings.finds(run, 1, "link", r"\b3\b")
+        answers(run, 1, 4, UNSAFE, "would leave node 3 out")
+
+
+def after_a_crash(args: argparse.Namespace) -> None:
+    """The ring without the crashed member forms shortly before the command would give up."""
+    with Watched(args, {**BRIEF, "consensus": 8000}) as run:
+        run.start()
+        run.cluster.kill(3)
+        vsrun.wait_for(lambda: findings.status(run)["state"] != "operational", 60, "the ring stays")
+        answers(run, 1, 1, UNSAFE)
 
 
 def other_timers(args: argparse.Namespace) -> None:
@@ -109,4 +131,5 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         *findings.over_each_transport(lasting_path, new_path, deaf_member),
         ("hidden path", hidden_path), ("votes to spare", votes_to_spare),
+        ("beside Corosync", beside_corosync), ("after a crash", after_a_crash),
         ("other timers", other_timers)])

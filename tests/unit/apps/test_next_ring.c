@@ -92,16 +92,16 @@ static void broken_path__four_nodes__only_its_ends_may_stop(void **state)
 	expect(3, CN_STOP_YES, "");
 }
 
-static void broken_path__votes_to_spare__yes_and_the_rule_names_the_loser(void **state)
+static void broken_path__votes_to_spare__no_and_the_rule_names_the_loser(void **state)
 {
 	(void)state;
 	begin(5, 4);
 	cut(1, 3);
-	expect(4, CN_STOP_YES, LEAVES(3) "it does not hear node 1.\n");
+	expect(4, CN_STOP_NO, LEAVES(3) "it does not hear node 1.\n");
 	node_of(3)->head.flags |= CN_HEARTBEAT_TIE_BREAKER;
-	expect(4, CN_STOP_YES, LEAVES(1) "it is not heard by node 3.\n");
+	expect(4, CN_STOP_NO, LEAVES(1) "it is not heard by node 3.\n");
 	question.votes[0] = 2;
-	expect(4, CN_STOP_YES, LEAVES(3) "it does not hear node 1.\n");
+	expect(4, CN_STOP_NO, LEAVES(3) "it does not hear node 1.\n");
 }
 
 static void deaf_member__within_the_patience__only_it_may_stop(void **state)
@@ -140,7 +140,7 @@ static void left_out__has_a_replica__it_is_no_copy(void **state)
 	(void)state;
 	begin(5, 4);
 	cut(1, 3);
-	expect(4, CN_STOP_YES, LEAVES(3) "it does not hear node 1.\n");
+	expect(4, CN_STOP_NO, LEAVES(3) "it does not hear node 1.\n");
 	s.replicas = (struct cn_status_replicas){
 		.is_listed = 1, .n = 3, .n_voters = 3, .voter = {1, 2, 3}};
 	for (uint32_t i = 0, name = cn_status_add_str(&s, "g").offset; i < 3; i++) {
@@ -153,10 +153,36 @@ static void left_out__has_a_replica__it_is_no_copy(void **state)
 			.is_copy = 1,
 			.replicas = 3};
 	}
-	expect_now(5, CN_STOP_YES, LEAVES(3) "it does not hear node 1.\n");
+	expect_now(5, CN_STOP_NO, LEAVES(3) "it does not hear node 1.\n");
 	expect_now(4, CN_STOP_NO,
 		LEAVES(3) "it does not hear node 1.\n"
 			  "Group \"g\" would have 1 of the 2 copies that it needs.\n");
+}
+
+static void silent_member__votes_to_spare__only_it_may_stop(void **state)
+{
+	(void)state;
+	begin(5, 1);
+	node_of(3)->unheard_ns = CN_SEC(2);
+	expect(1, CN_STOP_NO, "Node 3 is not counted: no heartbeat comes from it.\n");
+	expect(3, CN_STOP_YES, "Node 3 is not counted: no heartbeat comes from it.\n");
+}
+
+static void no_heartbeats__own_links_count_and_other_paths_are_named(void **state)
+{
+	(void)state;
+	begin(4, 1);
+	node_of(3)->state = CN_NODE_CLASSIC;
+	expect(3, CN_STOP_YES, "");
+	expect(4, CN_STOP_YES,
+		"No heartbeats show the paths between node 3 and the other nodes. On knet, ask on "
+		"each "
+		"node that stays too, or run corosync-cfgtool -s there.\n");
+	s.node[2].link[0].state = CN_STATUS_LINK_DOWN;
+	expect_now(4, CN_STOP_NO,
+		LEAVES(3) "it does not hear node 1, and it is not heard by node 1.\n" LOSES(2, 3));
+	s.node[2].link[1].state = CN_STATUS_LINK_UP;
+	expect_now(3, CN_STOP_YES, "");
 }
 
 static void unsteady__a_member_has_failed__no_for_the_others(void **state)
@@ -180,11 +206,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(broken_path__four_nodes__only_its_ends_may_stop),
-		cmocka_unit_test(broken_path__votes_to_spare__yes_and_the_rule_names_the_loser),
+		cmocka_unit_test(broken_path__votes_to_spare__no_and_the_rule_names_the_loser),
 		cmocka_unit_test(deaf_member__within_the_patience__only_it_may_stop),
 		cmocka_unit_test(overdue__passing_or_with_other_timers__is_no_evidence),
 		cmocka_unit_test(silent_member__its_other_paths_are_unknown__it_is_not_counted),
 		cmocka_unit_test(left_out__has_a_replica__it_is_no_copy),
+		cmocka_unit_test(silent_member__votes_to_spare__only_it_may_stop),
+		cmocka_unit_test(no_heartbeats__own_links_count_and_other_paths_are_named),
 		cmocka_unit_test(unsteady__a_member_has_failed__no_for_the_others),
 	};
 

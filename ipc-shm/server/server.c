@@ -425,7 +425,7 @@ static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns 
 	if (err != 0) {
 		cn_report_refusal(&s->report, now,
 			"client refused: cannot allocate the queues for service %u, process %u: "
-			"%s; free memory",
+			"%s; free memory, or with thousands of clients raise vm.max_map_count",
 			ss->service, ss->pid,
 			err == -ENOTSUP ? "no hugepages are free" : strerrordesc_np(-err));
 		return err == -ENOMEM || err == -ENOTSUP ? CN_CS_NO_MEMORY : CN_CS_LIBRARY;

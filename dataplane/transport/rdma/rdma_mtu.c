@@ -19,10 +19,17 @@
 /** The largest MTU that a port can have [bytes]. */
 #define MTU_MAX 4096u
 
-/** @return the longest probe, when it is sealed [bytes] */
+/**
+ * Datagrams take the ports' MTU. The connection's can be lower, since it follows the IP interface,
+ * such as a VLAN. A search up to that would leave longer multicasts lost on a narrow path.
+ *
+ * @return the longest probe, when it is sealed [bytes]; 0 on iWARP
+ */
 static uint32_t longest_on(const struct cn_transport *t, const struct cn_rdma_link *l)
 {
-	return CN_MIN(l->path_mtu, CN_MIN(l->elem, t->mem->elem_size));
+	const uint32_t ports = l->path_mtu != 0 ? CN_MIN(t->face.mtu, l->mtu) : 0;
+
+	return CN_MIN(ports, CN_MIN(l->elem, t->mem->elem_size));
 }
 
 static bool can_search(const struct cn_transport *t, const struct cn_rdma_link *l)
@@ -42,7 +49,7 @@ static void report_change(struct cn_transport *t, const struct cn_rdma_peer *p)
 	cn_rdma_note_put(&t->to_cm, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_NARROW,
 					    .a = p->node,
 					    .b = p->narrow,
-					    .c = p->link->path_mtu});
+					    .c = CN_MIN(t->face.mtu, p->link->mtu)});
 	if (t->dual != NULL) {
 		t->dual->changed = true;
 	}

@@ -94,6 +94,7 @@ struct fabric {
 	int max_cqe;                    /**< 0: plenty */
 	uint32_t inline_max;            /**< longest that queue pairs grant; 0: the family's */
 	enum ibv_mtu mtu[FABRIC_HOSTS]; /**< 0: 1024 */
+	enum ibv_mtu route_mtu;         /**< of connections, as on a VLAN; 0: the port's */
 	uint32_t n_open;                /**< objects that are open */
 	uint32_t n_requests;            /**< sends that were posted */
 	uint32_t n_foreign_events;      /**< of an application, waiting in librdmacm's contexts */

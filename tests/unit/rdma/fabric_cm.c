@@ -214,7 +214,7 @@ static int resolve_addr(struct rdma_cm_id *i, struct sockaddr *from, struct sock
 	}
 	id->host = host_of(from);
 	id->to = host_of(to);
-	id->mtu = fabric_mtu(id->host);
+	id->mtu = fabric.route_mtu != 0 ? fabric.route_mtu : fabric_mtu(id->host);
 	event(id, RDMA_CM_EVENT_ADDR_RESOLVED, NULL, 0);
 	return 0;
 }

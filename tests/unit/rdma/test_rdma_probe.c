@@ -128,6 +128,18 @@ static void narrow_and_wide_again__the_log_says_both(void **state)
 	assert_true(logs("to node 2 carries full packets again"));
 }
 
+static void vlan_and_path_are_narrow__long_frames_avoid_the_group(void **state)
+{
+	(void)state;
+	fabric.route_mtu = IBV_MTU_1024;
+	fabric.narrow[1] = NARROW;
+	form();
+	assert_int_equal(bed_send(1, CN_TO_ALL, 3000, 1), 1);
+	bed_turn(5);
+	bed_expect(2, 3000, 1);
+	assert_true(logs("to node 2 carries 1444 bytes in a packet, although the ports take 4096"));
+}
+
 static void no_datagram_passes__the_last_result_stays(void **state)
 {
 	(void)state;
@@ -240,6 +252,7 @@ int main(void)
 		CASE(port_narrows__no_probe_of_the_detector_ends_the_connection),
 		CASE(netmtu_above_a_datagram__detectors_probe_fails_only_on_a_narrow_path),
 		CASE(probes__do_not_hide_that_multicast_fails),
+		CASE(vlan_and_path_are_narrow__long_frames_avoid_the_group),
 		CASE(narrow_and_wide_again__the_log_says_both),
 		CASE(no_datagram_passes__the_last_result_stays),
 		CASE(device_repeats_a_long_datagram__short_ones_pass_after_the_search),

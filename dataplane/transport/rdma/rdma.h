@@ -125,7 +125,8 @@ struct cn_rdma_group {
 	struct rdma_cm_id *id;
 	struct ibv_ah_attr attr; /**< its address */
 	bool joined;
-	bool asked; /**< an answer is to come */
+	bool asked;  /**< an answer is to come */
+	int refusal; /**< errno with which this host has refused the last join; 0: it has not */
 	cn_ns next_at;
 	cn_ns backoff;
 	uint32_t n_fallbacks; /**< rdma.group_fallbacks, from the poll thread; atomic */

@@ -27,6 +27,14 @@
  */
 #define FALLBACK_REPORT_DELAY CN_SEC(3)
 
+/** The kernel's own ENOTSUPP, with which it refuses a join over RoCE v2 and IPv6. */
+#define KERNEL_ENOTSUPP 524
+
+static bool is_unsupported(const struct cn_rdma_group *g)
+{
+	return g->refusal == KERNEL_ENOTSUPP || g->refusal == EOPNOTSUPP;
+}
+
 static void tell(struct cn_rdma_cm *m, const struct cn_rdma_note *n)
 {
 	cn_rdma_note_put(&m->t->to_data, n);
@@ -76,11 +84,15 @@ static void join(struct cn_rdma_cm *m, cn_ns now)
 	if (rc == 0) {
 		rc = v->join(g->id, (struct sockaddr *)&g->addr, NULL);
 	}
+	g->refusal = rc != 0 ? cn_verbs_error() : 0;
 	g->asked = true;
 	if (rc != 0) {
 		m->stats.join_failed++;
 		leave(m);
 		try_later(m, now);
+	}
+	if (is_unsupported(g)) {
+		g->next_at = CN_NEVER; /* until the port changes */
 	}
 }
 
@@ -209,6 +221,16 @@ static void report_fallbacks(struct cn_rdma_cm *m, cn_ns now)
 	g->report_at = 0;
 	if (n == 0) {
 		cn_rdma_report_add(&m->report, "%s no longer falls back from multicast", device);
+		return;
+	}
+	if (g->refusal != 0) {
+		cn_rdma_report_add(&m->report,
+			"%s sends data to %u of the nodes by connection, because this host cannot "
+			"join the multicast group (%s): %s",
+			device, n, strerrordesc_np(is_unsupported(g) ? EOPNOTSUPP : g->refusal),
+			is_unsupported(g) ? "Linux has no multicast on RoCE v2 with IPv6, so use "
+					    "IPv4, or set rdma.data: rc"
+					  : "see the kernel's log");
 		return;
 	}
 	cn_rdma_report_add(&m->report,

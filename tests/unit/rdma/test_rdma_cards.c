@@ -325,6 +325,21 @@ static void multicast__falls_back__shown_and_logged(void **state)
 	expect_fallbacks(2, "cannot join the multicast group");
 }
 
+static void multicast__the_kernel_supports_no_join__named_and_not_tried_again(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_AUTO);
+	fabric.error = 524;
+	fabric.fail[FABRIC_JOIN] = UINT32_MAX;
+	fabric_async(0, IBV_EVENT_GID_CHANGE);
+	expect_fallbacks(1, "RoCE v2 with IPv6");
+	assert_int_equal(bed[0].t->cm.stats.join_failed, 1);
+	fabric.fail[FABRIC_JOIN] = 0;
+	fabric_async(0, IBV_EVENT_GID_CHANGE);
+	bed_turn(10);
+	assert_non_null(bed[0].t->group);
+}
+
 static void multicast__peer_has_chosen_connections__no_fallback(void **state)
 {
 	(void)state;
@@ -676,6 +691,7 @@ int main(void)
 		CASE(open__driver_or_address_comes_late__a_later_attempt_works),
 		CASE(events__of_the_embedding_application__are_left_to_it),
 		CASE(multicast__falls_back__shown_and_logged),
+		CASE(multicast__the_kernel_supports_no_join__named_and_not_tried_again),
 		CASE(multicast__peer_has_chosen_connections__no_fallback),
 		CASE(thread_domain__offered_or_refused__connections_work),
 		CASE(path_mtu__ports_differ__long_frames_pass_both_ways),

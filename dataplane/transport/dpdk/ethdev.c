@@ -97,6 +97,16 @@ uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
 
 /* Settings. */
 
+/** Drivers differ in whether max_rx_pktlen counts the CRC, so one that names its MTU is believed.
+ */
+static uint32_t max_mtu_of(const struct rte_eth_dev_info *info)
+{
+	if (info->max_mtu < info->max_rx_pktlen && info->max_mtu != UINT16_MAX) {
+		return info->max_mtu;
+	}
+	return info->max_rx_pktlen - RTE_ETHER_HDR_LEN - RTE_ETHER_CRC_LEN;
+}
+
 /** An MTU above the usual that a real device does not offer is an error; virtual ones carry more
  * than they say. */
 static int choose_mtu(
@@ -108,18 +118,14 @@ static int choose_mtu(
 	if (p->mtu <= p->dev.mtu) {
 		return 0;
 	}
-	if (p->mtu <= info->max_mtu &&
-		p->mtu + RTE_ETHER_HDR_LEN + RTE_ETHER_CRC_LEN <= info->max_rx_pktlen) {
+	if (p->mtu <= max_mtu_of(info)) {
 		p->dev.mtu = p->mtu;
 		return 0;
 	}
 	if (cn_bond_args_has_hardware(p->conf->device)) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: its maximum MTU is %u, not %u: lower dpdk.port.mtu",
-			p->conf->device,
-			CN_MIN(info->max_mtu,
-				info->max_rx_pktlen - RTE_ETHER_HDR_LEN - RTE_ETHER_CRC_LEN),
-			p->mtu);
+			p->conf->device, max_mtu_of(info), p->mtu);
 		return -EINVAL;
 	}
 	return 0;

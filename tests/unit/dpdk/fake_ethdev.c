@@ -204,11 +204,12 @@ int rte_eth_dev_socket_id(uint16_t port_id)
 int rte_eth_dev_info_get(uint16_t port_id, struct rte_eth_dev_info *dev_info)
 {
 	const struct card *card = fake_devices[port_id].card;
+	const uint16_t mtu = fake_devices[port_id].mtu_without_crc;
 
 	*dev_info = (struct rte_eth_dev_info){.driver_name = card->driver,
 		.if_index = card->bifurcated ? FAKE_IFINDEX : 0,
-		.max_mtu = 9100,
-		.max_rx_pktlen = FAKE_FRAME,
+		.max_mtu = mtu != 0 ? mtu : 9100,
+		.max_rx_pktlen = mtu != 0 ? mtu + (uint32_t)RTE_ETHER_HDR_LEN : FAKE_FRAME,
 		.max_rx_queues = FAKE_QUEUES,
 		.speed_capa = card->speeds,
 		.rx_offload_capa =

@@ -74,11 +74,12 @@ struct fake_device {
 	void *on_reset_arg;
 	struct rte_timer watchdog;
 	/* Faults that a test may set. */
-	uint32_t refuse_desc;    /**< a deeper receive queue is refused; 0: none is */
-	uint32_t clamp_desc;     /**< a deeper one is shortened silently; 0: none is */
-	const char *start_error; /**< starting fails and logs this; NULL: it works */
-	uint32_t reset_failures; /**< so many resets fail */
-	bool refuses_vlan;       /**< no VLAN can be added to its filter */
+	uint16_t mtu_without_crc; /**< its maximum MTU, and frames have no CRC; 0: 9100, with one */
+	uint32_t refuse_desc;     /**< a deeper receive queue is refused; 0: none is */
+	uint32_t clamp_desc;      /**< a deeper one is shortened silently; 0: none is */
+	const char *start_error;  /**< starting fails and logs this; NULL: it works */
+	uint32_t reset_failures;  /**< so many resets fail */
+	bool refuses_vlan;        /**< no VLAN can be added to its filter */
 	bool is_link_down;
 	bool has_empty_node; /**< its NUMA node has no memory for queues */
 	/** Refuses another autoneg than it reports, as eth_em_flow_ctrl_set(), igb and igc do. */

@@ -17,6 +17,7 @@ struct search {
 	const struct cn_doctor *x;
 	const struct cn_doctor_rdma_link *link;
 	uint32_t network, mask;  /**< the link's network, in network order; mask 0: not known */
+	char first[IF_NAMESIZE]; /**< the interface of the first route to that network */
 	char other[IF_NAMESIZE]; /**< an interface that answers ARP for the link; empty: none */
 };
 
@@ -104,6 +105,9 @@ static void find_same_subnet(struct search *s, char *const *route)
 {
 	if (hex(route[ROUTE_GATEWAY]) == 0 && hex(route[ROUTE_NETWORK]) == s->network &&
 		hex(route[ROUTE_MASK]) == s->mask) {
+		if (s->first[0] == '\0') {
+			(void)snprintf(s->first, sizeof s->first, "%s", route[ROUTE_DEVICE]);
+		}
 		suspect(s, route[ROUTE_DEVICE]);
 	}
 }
@@ -120,6 +124,27 @@ static void find_stray_neighbour(struct search *s, char *const *entry)
 	}
 }
 
+/**
+ * Both filters drop an ARP request unless the route back to its sender leaves by this interface.
+ * Rules by source address can give it such a route; then there are further routing tables.
+ */
+static void check_route_back(struct cn_doctor *x, const char *subject, const struct search *s)
+{
+	const char *own = s->link->interface;
+	const bool is_strict = setting(x, own, "rp_filter") == 1;
+	char line[CN_DOCTOR_LINE];
+
+	if (strcmp(s->first, own) == 0 || (!is_strict && setting(x, own, "arp_filter") <= 0)) {
+		return;
+	}
+	cn_doctor_note(x, cn_doctor_read_field(x, "/proc/net/fib_triestat", "Id ", line),
+		"%s: the route to its subnet takes %s, so %s answers no ARP unless a rule routes "
+		"its "
+		"address: `sysctl net.ipv4.conf.%s`",
+		subject, s->first, own,
+		is_strict ? "all.rp_filter=2" : "all.arp_ignore=1`, and no `arp_filter");
+}
+
 void cn_doctor_arp(struct cn_doctor *x, const char *subject, const struct cn_doctor_rdma_link *link)
 {
 	struct search s = {.x = x, .link = link};
@@ -132,6 +157,7 @@ void cn_doctor_arp(struct cn_doctor *x, const char *subject, const struct cn_doc
 		return;
 	}
 	read_table(&s, "route", ROUTE_COLUMNS, find_same_subnet);
+	check_route_back(x, subject, &s);
 	if (s.other[0] == '\0') {
 		evidence = "hears neighbours of";
 		read_table(&s, "arp", ARP_COLUMNS, find_stray_neighbour);

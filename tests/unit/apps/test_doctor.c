@@ -512,6 +512,28 @@ static void cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evide
 	assert_non_null(strstr(said, "eth1 hears neighbours of eth0"));
 }
 
+static void cn_doctor_examine__rdma_subnet_is_routed_elsewhere__filters_are_named(void **state)
+{
+	struct cn_doctor_patient p = rdma_host();
+
+	(void)state;
+	put_routes(0x0a000000, 0xffffff00, 0);
+	put(IPV4 "/all/arp_ignore", "1");
+	put(IPV4 "/all/rp_filter", "1");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "takes eth1, so eth0 answers no ARP"));
+	assert_non_null(strstr(said, "`sysctl net.ipv4.conf.all.rp_filter=2`"));
+	put(IPV4 "/eth0/rp_filter", "2");
+	assert_int_equal(examine(&p), 0);
+	put(IPV4 "/eth0/arp_filter", "1");
+	assert_int_equal(examine(&p), 1);
+	put("/proc/net/fib_triestat", "Main:\nId 100:");
+	assert_int_equal(examine(&p), 0);
+	put("/proc/net/fib_triestat", "Main:");
+	put_routes(0x0a000100, 0xffffff00, 0);
+	assert_int_equal(examine(&p), 0);
+}
+
 static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
 {
 	struct cn_doctor_patient p = rdma_host();
@@ -774,6 +796,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it),
 		ON_A_HOST(cn_doctor_examine__priority_and_quota__judged_as_the_start_would),
 		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
+		ON_A_HOST(cn_doctor_examine__rdma_subnet_is_routed_elsewhere__filters_are_named),
 		ON_A_HOST(cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address),
 		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),

@@ -17,6 +17,43 @@
 /** A route with this MTU stays within the host. */
 #define LOOPBACK_MTU 65535u
 
+/** A RoCE port's MTU is the highest power of two that leaves room for these headers [bytes]. */
+#define ROCE_HEADERS 96u
+#define RDMA_MTU_MAX 4096u
+/** IP over InfiniBand takes these of the port's MTU [bytes]. */
+#define IPOIB_HEADER 4u
+
+/** @return the MTU of an RDMA port whose IP interface has this one */
+static uint32_t rdma_mtu_of(uint32_t ip_mtu, bool *ret_is_roce)
+{
+	uint32_t mtu = RDMA_MTU_MAX;
+
+	*ret_is_roce = ip_mtu + IPOIB_HEADER != mtu && ip_mtu + IPOIB_HEADER != mtu / 2;
+	while (*ret_is_roce ? mtu > 1 && mtu + ROCE_HEADERS > ip_mtu
+			    : mtu > ip_mtu + IPOIB_HEADER) {
+		mtu /= 2;
+	}
+	return mtu;
+}
+
+void cn_doctor_frames_judge(const struct cn_conf *c, struct cn_doctor_mtus *m)
+{
+	const bool is_known = m->paths != 0 && m->paths < LOOPBACK_MTU;
+	bool is_roce = false;
+	const uint32_t rdma_mtu = is_known ? rdma_mtu_of(m->paths, &is_roce) : 0;
+
+	m->frames =
+		CN_MIN(m->ports, c->totem.netmtu != 0 ? c->totem.netmtu + m->headers : USUAL_MTU);
+	if (c->totem.transport != CN_CONF_RDMA) {
+		m->lacks_jumbo = is_known && m->paths <= USUAL_MTU + SLACK;
+		m->has_room = m->paths < LOOPBACK_MTU && m->paths > m->frames + SLACK;
+		return;
+	}
+	m->lacks_jumbo = is_known && is_roce && rdma_mtu < RDMA_MTU_MAX;
+	/* RDMA follows its ports unless totem.netmtu is written. */
+	m->has_room = c->totem.netmtu != 0 && rdma_mtu > c->totem.netmtu + 2 * SLACK;
+}
+
 /** @return 0 if the kernel has no route between these addresses */
 static uint32_t route_mtu(union cn_conf_sockaddr from, const union cn_conf_sockaddr *to)
 {
@@ -73,11 +110,7 @@ struct cn_doctor_mtus cn_doctor_frames_mtus(const struct cn_conf *c)
 	if (cn_conf_is_knet(c) && c->knet.mtu != 0) {
 		m.paths = CN_MIN(m.paths, c->knet.mtu);
 	}
-	m.frames = CN_MIN(m.ports, c->totem.netmtu != 0 ? c->totem.netmtu + m.headers : USUAL_MTU);
-	m.lacks_jumbo = m.paths != 0 && m.paths <= USUAL_MTU + SLACK;
-	/* RDMA follows its ports unless totem.netmtu is written. */
-	m.has_room = c->totem.transport != CN_CONF_RDMA && m.paths < LOOPBACK_MTU &&
-		     m.paths > m.frames + SLACK;
+	cn_doctor_frames_judge(c, &m);
 	return m;
 }
 
@@ -89,7 +122,12 @@ uint32_t cn_doctor_frames(const struct cn_conf *c, FILE *out)
 	if (!m.has_room) {
 		return 0;
 	}
-	if (m.ports != UINT32_MAX && m.ports < m.paths) {
+	if (c->totem.transport == CN_CONF_RDMA) {
+		cn_doctor_note(&x, true,
+			"frames: made for an MTU of %u, but every path takes %u. If the switches "
+			"do too, long messages gain without `totem.netmtu` on all nodes",
+			m.frames, m.paths);
+	} else if (m.ports != UINT32_MAX && m.ports < m.paths) {
 		cn_doctor_note(&x, true,
 			"frames: made for an MTU of %u, but every path takes %u. If the switches "
 			"do too, long messages gain from `dpdk.port.mtu: %u` and "

@@ -19,6 +19,9 @@ struct cn_doctor_mtus {
 	bool lacks_jumbo; /**< some path takes no jumbo frames */
 };
 
+/** Derives the last three members from the first three. @role any */
+void cn_doctor_frames_judge(const struct cn_conf *c, struct cn_doctor_mtus *m);
+
 /** @return what this host's routes and ports take. @role any */
 struct cn_doctor_mtus cn_doctor_frames_mtus(const struct cn_conf *c);
 

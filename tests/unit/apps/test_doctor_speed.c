@@ -138,9 +138,31 @@ static void cn_doctor_speed__short_frames__the_settings_of_the_transport(void **
 	conf.totem.netmtu = 3972;
 	host.mtus = cn_doctor_frames_mtus(&conf);
 	expect_nothing();
+}
+
+static void judge_rdma(uint32_t ip_mtu, uint32_t netmtu)
+{
 	conf.totem.transport = CN_CONF_RDMA;
-	host.mtus = (struct cn_doctor_mtus){.ports = UINT32_MAX, .lacks_jumbo = true};
+	conf.totem.netmtu = netmtu;
+	host.mtus.paths = ip_mtu;
+	cn_doctor_frames_judge(&conf, &host.mtus);
+}
+
+static void cn_doctor_speed__rdma__advice_until_frames_have_4096_bytes(void **state)
+{
+	(void)state;
+	judge_rdma(1500, 3972);
 	expect_only("jumbo_frames", "4200 on the interfaces and switches, no `totem.netmtu`");
+	judge_rdma(4096, 0);
+	expect_only("jumbo_frames", "4200 on the interfaces and switches, and a restart");
+	judge_rdma(9000, 1500);
+	expect_only("jumbo_frames", "no `totem.netmtu`");
+	judge_rdma(4200, 0);
+	expect_nothing();
+	judge_rdma(9000, 4000);
+	expect_nothing();
+	judge_rdma(2044, 0); /* InfiniBand */
+	expect_nothing();
 }
 
 static void cn_doctor_speed__corosyncs_patience__short_is_advised_without_pacemaker(void **state)
@@ -181,6 +203,8 @@ int main(void)
 			cn_doctor_speed__normal_pages__names_what_keeps_hugepages_away, tuned),
 		cmocka_unit_test_setup(
 			cn_doctor_speed__short_frames__the_settings_of_the_transport, tuned),
+		cmocka_unit_test_setup(
+			cn_doctor_speed__rdma__advice_until_frames_have_4096_bytes, tuned),
 		cmocka_unit_test_setup(
 			cn_doctor_speed__corosyncs_patience__short_is_advised_without_pacemaker,
 			tuned),

@@ -8,9 +8,11 @@
 #include "rings/base/bits.h"
 
 #define AMAZON     0x1d0fu
+#define BROADCOM   0x14e4u
 #define INTEL      0x8086u
 #define MELLANOX   0x15b3u
 #define MICROSOFT  0x1414u
+#define RED_HAT    0x1af4u
 #define SOLARFLARE 0x1924u
 
 static const uint16_t mlx4[] = {0x1003, 0x1004, 0x1007, 0};
@@ -42,7 +44,13 @@ static const struct cn_card_family families[] = {
 		.devices = mlx4,
 		.kernel_driver = "mlx4_core",
 		.advice = SHARED_PORT},
-	{.name = "mlx5", .vendor = MELLANOX, .kernel_driver = "mlx5_core", .advice = SHARED_PORT},
+	{.name = "mlx5",
+		.vendor = MELLANOX,
+		.kernel_driver = "mlx5_core",
+		.advice = SHARED_PORT,
+		.needs_near_hugepages = true},
+	{.name = "bnxt", .vendor = BROADCOM, .needs_near_hugepages = true},
+	{.name = "virtio", .vendor = RED_HAT, .needs_near_hugepages = true},
 	{.name = "ice",
 		.vendor = INTEL,
 		.devices = ice,

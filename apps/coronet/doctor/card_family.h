@@ -21,6 +21,7 @@ struct cn_card_family {
 	const char *objection;   /**< why it cannot be a port, and what helps; NULL: it can */
 	const uint16_t *devices; /**< PCI device ids, ending with 0; NULL: all of the vendor */
 	uint16_t vendor;
+	bool needs_near_hugepages; /**< its probe allocates on the card's NUMA node, or fails */
 	bool is_virtual; /**< a virtual function: it lacks the interrupt that uio_pci_generic needs
 			  */
 };

@@ -11,6 +11,7 @@
 #include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/bits.h"
 
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -165,6 +166,46 @@ static void check_numa(struct cn_doctor *x, const struct cn_doctor_core *c)
 	}
 }
 
+/** @param node a number, or * for any. @return whether hugepages of some size are reserved there */
+static bool has_hugepages(const struct cn_doctor *x, const char *node)
+{
+	char pattern[CN_DOCTOR_PATH];
+	char line[CN_DOCTOR_LINE];
+	bool has_any = false;
+	glob_t found;
+
+	(void)snprintf(pattern, sizeof pattern,
+		"%s/sys/devices/system/node/node%.16s/hugepages/*/nr_hugepages", x->p->root, node);
+	if (glob(pattern, 0, NULL, &found) != 0) { // NOLINT(concurrency-mt-unsafe): one thread
+		return false;
+	}
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		has_any |= cn_doctor_read(x, line, "%s", found.gl_pathv[i] + strlen(x->p->root)) &&
+			   strtol(line, NULL, 10) > 0;
+	}
+	globfree(&found);
+	return has_any;
+}
+
+/** On a host without any hugepages DPDK takes normal pages, and ignores the nodes. */
+static void check_near_hugepages(struct cn_doctor *x, const struct card *card)
+{
+	char node[CN_DOCTOR_LINE];
+
+	if (x->p->hugepages_mib == 0 ||
+		!cn_doctor_read(x, node, PCI_DIR "/%s/numa_node", card->address) ||
+		strtol(node, NULL, 10) < 0 || has_hugepages(x, node) || !has_hugepages(x, "*")) {
+		return;
+	}
+	cn_doctor_note(x, !card->family->needs_near_hugepages,
+		"device %s: its NUMA node %s has no hugepages, %s: write a number into "
+		"/sys/devices/system/node/node%s/hugepages/hugepages-2048kB/nr_hugepages",
+		card->address, node,
+		card->family->needs_near_hugepages ? "which its driver needs"
+						   : "so its memory is far from it",
+		node);
+}
+
 static void check_pci(struct cn_doctor *x, const struct cn_doctor_core *c, bool is_member)
 {
 	struct card card = {.address = c->device, .is_member = is_member};
@@ -202,6 +243,7 @@ static void check_pci(struct cn_doctor *x, const struct cn_doctor_core *c, bool 
 		check_devarg(x, &card, c->devargs);
 	}
 	check_numa(x, c);
+	check_near_hugepages(x, &card);
 }
 
 static void check_vmbus(struct cn_doctor *x, const char *device)

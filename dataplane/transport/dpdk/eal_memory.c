@@ -69,16 +69,22 @@ int cn_eal_memory_choose(
 	return 0;
 }
 
+/** @return a device's NUMA node; negative if it has none, as a virtual one */
+static int64_t node_of(const char *device)
+{
+	char dir[CN_SYSFS_PATH];
+
+	(void)cn_sysfs_pci_dir(device, dir);
+	return cn_cgroup_number(dir, "/numa_node", "");
+}
+
 static bool has_card_elsewhere(const struct cn_dpdk_conf *conf, int node)
 {
 	struct cn_eal_devices devices;
-	char dir[CN_SYSFS_PATH];
 
 	cn_eal_device_list(conf, &devices);
 	for (const struct cn_eal_device *d = devices.device; d < devices.device + devices.n; d++) {
-		/* A virtual device has no such directory, and so no NUMA node. */
-		(void)cn_sysfs_pci_dir(d->name, dir);
-		int64_t own = cn_cgroup_number(dir, "/numa_node", "");
+		int64_t own = node_of(d->name);
 		if (own >= 0 && own != node) {
 			return true;
 		}
@@ -106,6 +112,20 @@ void cn_eal_memory_explain_attempt(char *errbuf, uint32_t errlen)
 
 	if (is_attempt) {
 		(void)snprintf(errbuf + at, errlen - at, "; dpdk.hugepages is yes, but %s", lack);
+	}
+}
+
+void cn_eal_memory_explain_probe(const char *device, char *errbuf, uint32_t errlen)
+{
+	const int64_t node = node_of(device);
+	const size_t at = strlen(errbuf);
+
+	if (node >= 0 && cn_eal_has_hugepages() &&
+		cn_hugepage_room_on_node((int)node, chosen_sizes) == 0) {
+		(void)snprintf(errbuf + at, errlen - at,
+			"; its NUMA node %" PRId64
+			" has no free hugepages, which some drivers need: reserve some there",
+			node);
 	}
 }
 

@@ -34,6 +34,10 @@ const char *cn_eal_memory_lack(void);
  */
 void cn_eal_memory_explain_attempt(char *errbuf, uint32_t errlen);
 
+/** Appends a cause to errbuf[errlen] if a card's NUMA node has no hugepage left. Some drivers then
+ * fail in their probe, without a word. @role control */
+void cn_eal_memory_explain_probe(const char *device, char *errbuf, uint32_t errlen);
+
 /**
  * If this process cannot drive one of the cards, puts the cause in front of an error of the start.
  * The start is not refused beforehand, since a driver may need less than the check assumes.

@@ -9,6 +9,7 @@
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_guest.h"
 #include "dataplane/transport/dpdk/eal_log.h"
+#include "dataplane/transport/dpdk/eal_memory.h"
 #include "dataplane/transport/dpdk/filter.h"
 #include "dataplane/transport/dpdk/netdev.h"
 #include "dataplane/transport/dpdk/nic.h"
@@ -430,6 +431,7 @@ static int find(const char *device, char *errbuf, uint32_t errlen, uint16_t *ret
 		"device %s: no DPDK driver claimed it; check its arguments, and that the driver is "
 		"installed",
 		device);
+	cn_eal_memory_explain_probe(device, errbuf, errlen);
 	cn_eal_log_append(errbuf, errlen);
 	return -ENODEV;
 }

@@ -324,6 +324,24 @@ static void cn_doctor_examine__each_family__what_it_needs(void **state)
 	}
 }
 
+#define POOL(node) "/sys/devices/system/node/node" #node "/hugepages/hugepages-2048kB/nr_hugepages"
+
+static void cn_doctor_examine__no_hugepages_at_the_card__fatal_for_some_drivers(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put(POOL(0), "128");
+	put(POOL(1), "0");
+	assert_int_equal(examine(&p), 0);
+	assert_non_null(strstr(said, "NUMA node 1 has no hugepages, so its memory is far"));
+	put(PCI "/vendor", "0x1af4");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, POOL(1)));
+	put(POOL(1), "8");
+	assert_int_equal(examine(&p), 0);
+}
+
 static void cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu(void **state)
 {
 	struct cn_doctor_patient p = patient();
@@ -791,6 +809,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__bond__each_member_is_a_card),
 		ON_A_HOST(cn_doctor_examine__azure__no_advice_of_vfio),
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
+		ON_A_HOST(cn_doctor_examine__no_hugepages_at_the_card__fatal_for_some_drivers),
 		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
 		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
 		ON_A_HOST(cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it),

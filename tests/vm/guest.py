@@ -338,6 +338,14 @@ def _machine(memory, cpus, hugepages, iommu):
     return args
 
 
+def _tsc_option():
+    """The guest reads the host's time stamp counter. Under load its own measurement of the rate can
+    be many times too low, and all its timers then end early."""
+    with open("/proc/cpuinfo", encoding="ascii") as f:
+        found = re.search(r"(?m)^bogomips\s*: ([\d.]+)", f.read())  # on x86, two for each cycle
+    return f"tsc_early_khz={float(found[1]) * 500:.0f}" if found else ""
+
+
 def _kernel_line(hugepages, iommu, append):
     """The kernel's command line. Without tsc=reliable the clock falls back to a slow one under
     load."""
@@ -345,7 +353,8 @@ def _kernel_line(hugepages, iommu, append):
     # Without random addresses, QEMU's caches of translated code serve all processes of a program.
     return " ".join(["no_timer_check norandmaps init_on_alloc=0 cryptomgr.notests",
                      "console=ttyS0 quiet panic=-1 mitigations=off audit=0 random.trust_cpu=on "
-                     "tsc=reliable net.ifnames=0", f"hugepages={hugepages}" if hugepages else "",
+                     "tsc=reliable net.ifnames=0", _tsc_option(),
+                     f"hugepages={hugepages}" if hugepages else "",
                      "intel_iommu=on" if iommu else "", append])
 
 

@@ -21,7 +21,7 @@ import netns
 import numa
 from checks import expect
 
-CARD = guest.nic_address(0)
+CARD, VIRTIO = guest.nic_address(0), guest.nic_address(1)
 MEMORY_MIB = 64
 GUEST_MIB = 6144  # an aligned GiB must be free; QEMU takes only what the guest touches
 GIB_POOL = "/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages"
@@ -188,6 +188,17 @@ def container(g, build, device):
         "not locked|not allowed|through the kernel|no AF_XDP|EAL:", log), log)
 
 
+def far_hugepages(g, build):
+    """virtio allocates on its card's NUMA node when it is probed, and that has no hugepages."""
+    g.run(["sh", "-c", f"echo 1 > /sys/bus/pci/devices/{VIRTIO}/numa_node"])
+    numa.reserve(g, (MEMORY_MIB, 0))
+    write_conf(g, Case("", "", "", "", device=VIRTIO, hugepages="yes"))
+    found = g.run(doctor_argv(build), check=False, timeout=PATIENCE_S).text
+    expect(re.search("^FIX +device .* NUMA node 1 has no hugepages", found, re.M), found)
+    log = run_daemon(g, daemon_argv(build), {}, RUNS)
+    expect("NUMA node 1 has no free hugepages" in log, log)
+
+
 def main():
     args = vmtest.arguments(__doc__)
     named = [(case.name, functools.partial(agree, case=case)) for case in CASES
@@ -199,10 +210,11 @@ def main():
     # These come last, because they change the guest's hugepages.
     named += [(f"NUMA: {case.name}", functools.partial(numa.check, case=case))
               for case in numa.cases(CARD) if case.short or args.full or args.only]
+    named += [("NUMA: no hugepages at the card", far_hugepages)] * bool(args.full or args.only)
     # At a random address the kernel can lie in the only GiB that is free for a hugepage.
-    with vmtest.boot_or_skip(nics=["vmxnet3"], iommu=True, hugepages=MEMORY_MIB, memory=GUEST_MIB,
-                             qemu_args=numa.qemu_args(GUEST_MIB), modules=("veth",),
-                             append="nokaslr") as g:
+    with vmtest.boot_or_skip(nics=["vmxnet3", "virtio"], iommu=True, hugepages=MEMORY_MIB,
+                             memory=GUEST_MIB, qemu_args=numa.qemu_args(GUEST_MIB),
+                             modules=("veth",), append="nokaslr") as g:
         os.chmod(g.share_dir, 0o755)
         os.mkdir(f"{g.share_dir}/engines")
         for engine in netns.Coronet.of_build(args.build).engines:

@@ -19,9 +19,10 @@ import sys
 import time
 
 import history
+import known
 import quick
 import suites
-from builds import IS_CI, ROOT
+from builds import GCC, IS_CI, ROOT
 from report import FAILED, KNOWN, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Report, Result
 from session import Session
 
@@ -60,6 +61,8 @@ def options():
                         help="stop a random daemon of each script for 0.6 s about every 2 s")
     parser.add_argument("--list", action="store_true",
                         help="list the suites, with --full also where each was last done, and exit")
+    parser.add_argument("--excuses", action="store_true",
+                        help="build, print each failure that the tests tolerate, and exit")
     parser.add_argument("--no-install", action="store_true", help="do not install packages")
     parser.add_argument("--out", default=os.path.join(ROOT, "out"),
                         help="directory for builds and logs (default: out)")
@@ -96,6 +99,23 @@ def list_suites(args):
         commit, state = earlier.last_done(suite.name) or ("never", "")
         done = f"{commit:<9.8}{state:<8}" if args.full else ""
         print(f"{suite.name:<13}{suite.tier:<9}{done}{suite.summary}")
+
+
+def print_excuses(args, report):
+    """The known failures, then the classes and rates of the one simulator that has any."""
+    session = Session(report, args.out, args.jobs, False)
+    try:
+        build = session.build(GCC)
+    finally:
+        session.close()
+    if build is None:
+        return 1
+    for entry in known.read():
+        share = f", in up to {entry.share:.0%} of its plays" if entry.share else ""
+        report.write(f"{entry.program}: {entry.case}{share}: {entry.harm}")
+    program = os.path.join(build, "tests", "sim", "sim_quorum")
+    report.write(subprocess.check_output([program, "--excuses"], text=True).rstrip())
+    return 0
 
 
 def install_packages(selected, full):
@@ -208,6 +228,8 @@ def main():
         sys.exit(f"tests/run: cannot write {path}: {e.strerror}; name another directory with --out")
     with file:
         try:
+            if args.excuses:
+                return print_excuses(args, Report(file))
             return run(args, title, selected, missing, Report(file))
         except KeyboardInterrupt:
             print("tests/run: interrupted", file=sys.stderr)

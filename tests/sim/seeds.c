@@ -37,8 +37,9 @@ static int usage(const char *name)
 		"usage: %s [--first N] [--step N] [--seeds N | --full] [--until PREDICATE]\n"
 		"           [--no-coverage] [--mutant NAME]\n"
 		"       %s --seed N [--transcript] [--mutant NAME]\n"
+		"       %s --excuses\n"
 		"Exit status 0: nothing is wrong, or with --until, a seed violates PREDICATE.\n",
-		name, name);
+		name, name, name);
 	return 2;
 }
 
@@ -111,6 +112,18 @@ static uint32_t report_marks(
 	return n_missing;
 }
 
+static int print_excuses(const struct cn_seeds_program *program)
+{
+	for (const struct cn_seeds_known *k = program->known; k != NULL && k->id != NULL; k++) {
+		printf("%s: %s with \"%s\", in %u runs of a new range and 1 more in %u\n",
+			program->name, k->id, k->text, KNOWN_LEAST, KNOWN_EVERY);
+	}
+	if (program->print_ceilings != NULL) {
+		program->print_ceilings();
+	}
+	return 0;
+}
+
 /** @param jumps true to leave the short form's seeds for a range that the date chooses */
 static void next_seed(bool jumps)
 {
@@ -157,6 +170,9 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	int c;
 
 	cn_assert(program->n_marks <= MARKS_MAX);
+	if (argc == 2 && strcmp(argv[1], "--excuses") == 0) {
+		return print_excuses(program);
+	}
 	while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
 		if (c == 's' || c == 'f') {
 			seed = strtoull(optarg, NULL, 0);

@@ -23,6 +23,8 @@ struct cn_seeds_program {
 	void (*run)(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
 	/** Prints the rates of a sweep. @return how many exceed their ceilings. May be NULL. */
 	uint32_t (*judge_rates)(const uint64_t *marks);
+	/** Prints the harm that a sweep tolerates below those ceilings. May be NULL. */
+	void (*print_ceilings)(void);
 	/**
 	 * Ends with a NULL id; may be NULL. A sweep of seeds beyond the long form's counts the runs
 	 * that have only such violations, and fails if they exceed a ceiling. So a new range of

@@ -94,3 +94,10 @@ uint32_t cn_rates_judge(const uint64_t *marks)
 	}
 	return n_exceeded;
 }
+
+void cn_rates_print_ceilings(void)
+{
+	for (const struct rate *r = rates; r < rates + CN_ARRAY_LEN(rates); r++) {
+		printf("sim_quorum: under untidy faults, up to %.0f %s\n", r->ceiling, r->text);
+	}
+}

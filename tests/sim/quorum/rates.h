@@ -17,4 +17,7 @@ void cn_rates_begin(struct cn_untidy *u);
 /** Prints the rates. @return how many exceed their ceilings. marks: [CN_SEEN_N] */
 uint32_t cn_rates_judge(const uint64_t *marks);
 
+/** Prints the ceilings. @return nothing */
+void cn_rates_print_ceilings(void);
+
 #endif

@@ -91,5 +91,6 @@ int main(int argc, char **argv)
 			.marks = marks,
 			.run = run_seed,
 			.judge_rates = cn_rates_judge,
+			.print_ceilings = cn_rates_print_ceilings,
 			.known = known});
 }

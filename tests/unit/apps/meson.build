@@ -20,7 +20,7 @@ test('apps_fold', executable('test_fold', 'test_fold.c', coronet_pages, coronet_
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_coronet_args, dep_ipc_proto,
     dep_dpdk_net, dep_preflight, dep_xdp_interface]), suite: 'unit')
-foreach name : ['doctor_speed', 'doctor_stall']
+foreach name : ['doctor_rdma', 'doctor_speed', 'doctor_stall']
   test('apps_' + name, executable('test_' + name, 'test_' + name + '.c', coronet_doctor,
     dependencies: [dep_unit, dep_ipc_proto, dep_dpdk_net, dep_preflight, dep_xdp_interface,
       dep_coronet_args, dep_config, dep_fake_host]), suite: 'unit')

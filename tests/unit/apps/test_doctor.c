@@ -3,122 +3,11 @@
  * `coronet doctor` over a tree that looks like /proc and /sys: what is right is said to be so, and
  * each thing that is wrong is found, with what helps.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "tests/unit/apps/doctor_host.h"
 
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/doctor/doctor.h"
 #include "apps/coronet/doctor/doctor_patience.h"
-#include "apps/coronet/doctor/doctor_rdma.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
-#include "controlplane/config/conf.h"
-
-#include <fcntl.h>
-#include <ftw.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#define CPU    "/sys/devices/system/cpu"
-#define PCI    "/sys/bus/pci/devices/0000:3b:00.0"
-#define NETVSC "f8615163-0001-1000-2000-000d3a6f1b2c"
-
-static char root[64];
-static char said[8192];
-
-/** Writes a file of one line below the root, with the folders that lead there. */
-static void put(const char *rel, const char *line)
-{
-	char path[256];
-	FILE *f;
-
-	(void)snprintf(path, sizeof path, "%s%s", root, rel);
-	for (char *s = path + strlen(root) + 1; (s = strchr(s, '/')) != NULL; s++) {
-		*s = '\0';
-		(void)mkdir(path, 0700); /* it may be there */
-		*s = '/';
-	}
-	f = fopen(path, "w");
-	assert_non_null(f);
-	(void)fprintf(f, "%s\n", line);
-	(void)fclose(f);
-}
-
-static void bind_to(const char *driver)
-{
-	char path[256];
-	char to[64];
-
-	(void)snprintf(path, sizeof path, "%s" PCI "/driver", root);
-	(void)snprintf(to, sizeof to, "../../drivers/%s", driver);
-	(void)unlink(path); /* it may not be there */
-	assert_int_equal(symlink(to, path), 0);
-}
-
-/** A host on which all is well for a port of processor 2. */
-static int healthy(void **state)
-{
-	(void)state;
-	(void)snprintf(root, sizeof root, "/tmp/coronet-doctor-XXXXXX");
-	if (mkdtemp(root) == NULL) {
-		return -1;
-	}
-	put("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "128");
-	put("/sys/devices/system/clocksource/clocksource0/current_clocksource", "tsc");
-	put(CPU "/isolated", "1-3");
-	put(CPU "/nohz_full", "1-3");
-	put(CPU "/cpu2/cpufreq/scaling_governor", "performance");
-	put(CPU "/cpu2/topology/thread_siblings_list", "2-3");
-	put("/proc/irq/24/effective_affinity_list", "0");
-	put("/proc/irq/24/smp_affinity_list", "0-3");
-	put("/proc/irq/default_smp_affinity", "f");
-	put("/sys/devices/system/node/node1/cpulist", "2-3");
-	put(PCI "/numa_node", "1");
-	put(PCI "/iommu_group", "");
-	put("/dev/vfio/vfio", "");
-	bind_to("vfio-pci");
-	return 0;
-}
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	(void)st;
-	(void)type;
-	(void)ftw;
-	return remove(path);
-}
-
-static int clean(void **state)
-{
-	(void)state;
-	return nftw(root, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-}
-
-static struct cn_doctor_patient patient(void)
-{
-	return (struct cn_doctor_patient){.root = root,
-		.hugepages_mib = 256,
-		.hugepages_required = true,
-		.process.lockable = UINT64_MAX,
-		.n_cores = 1,
-		.core[0] = {.cpu = 2, .spins = true, .device = "0000:3b:00.0"}};
-}
-
-static uint32_t examine(const struct cn_doctor_patient *p)
-{
-	FILE *f = fmemopen(said, sizeof said, "w");
-	uint32_t n;
-
-	assert_non_null(f);
-	n = cn_doctor_examine(p, f);
-	(void)fclose(f);
-	return n;
-}
 
 static uint32_t examine_patience(uint32_t patience_ms)
 {
@@ -426,176 +315,6 @@ static void cn_doctor_examine__priority_and_quota__judged_as_the_start_would(voi
 	assert_int_equal(examine(&p), 0);
 }
 
-#define MLX5 "/sys/class/infiniband/mlx5_1"
-
-static struct cn_conf_rdma rdma_conf;
-static struct cn_doctor_rdma rdma;
-
-/** A host with two devices. Port 2 of the second has the node's address, 10.0.0.1 on eth0. */
-static struct cn_doctor_patient rdma_host(void)
-{
-	rdma_conf = (struct cn_conf_rdma){.gid_index = -1, .pkey = -1};
-	rdma = (struct cn_doctor_rdma){.conf = &rdma_conf,
-		.link[0].address.in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x0a000001)},
-		.link[0].interface = "eth0"};
-	put("/dev/infiniband/rdma_cm", "");
-	put("/dev/infiniband/uverbs1", "");
-	put("/etc/libibverbs.d/mlx5.driver", "");
-	put("/sys/class/net/eth0/address", "02:00:00:00:00:07");
-	put("/sys/class/infiniband_verbs/uverbs0/ibdev", "mlx5_0");
-	put("/sys/class/infiniband_verbs/uverbs1/ibdev", "mlx5_1");
-	put("/sys/class/infiniband/mlx5_0/ports/1/state", "1: DOWN");
-	put("/sys/class/infiniband/mlx5_0/device/vendor", "0x15b3");
-	put(MLX5 "/node_type", "1: CA");
-	put(MLX5 "/ports/2/state", "4: ACTIVE");
-	put(MLX5 "/ports/2/gids/0", "fe80:0000:0000:0000:0102:0304:0506:0708");
-	put(MLX5 "/ports/2/gids/1", "0000:0000:0000:0000:0000:0000:0000:0000");
-	put(MLX5 "/ports/2/gids/2", "0000:0000:0000:0000:0000:ffff:0a00:0001");
-	put(MLX5 "/ports/2/pkeys/0", "0xffff");
-	return (struct cn_doctor_patient){
-		.root = root, .rdma = &rdma, .process.lockable = UINT64_MAX};
-}
-
-static void cn_doctor_examine__two_rdma_links__each_port(void **state)
-{
-	struct cn_doctor_patient p = rdma_host();
-
-	(void)state;
-	rdma_conf.port = 2;
-	rdma.link[1] = rdma.link[0];
-	rdma.link[1].address.in.sin_addr.s_addr = htonl(0x0a000101);
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "link 1: no RDMA device has this node's address 10.0.1.1"));
-	put(MLX5 "/ports/2/gids/1", "::ffff:10.0.1.1");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "both links are on port 2"));
-	put(MLX5 "/ports/1/gids/0", "::ffff:10.0.1.1");
-	assert_int_equal(examine(&p), 0);
-	put(MLX5 "/ports/1/state", "2: INIT");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "link 1: port 1 of mlx5_1 is not active"));
-	assert_non_null(strstr(said, "subnet manager"));
-}
-
-#define IPV4   "/proc/sys/net/ipv4/conf"
-#define ROUTES "Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT\n"
-#define ARP    "IP address HW type Flags HW address Mask Device\n"
-
-/** eth0 has 10.0.0.0/24, and eth1 this network. */
-static void put_routes(uint32_t network, uint32_t mask, uint32_t gateway)
-{
-	char text[256];
-
-	(void)snprintf(text, sizeof text,
-		ROUTES "eth1\t%08X\t%08X\t0001\t0\t0\t0\t%08X\t0\t0\t0\n"
-		       "eth0\t%08X\t00000000\t0001\t0\t0\t0\t%08X\t0\t0\t0",
-		htonl(network), htonl(gateway), htonl(mask), htonl(0x0a000000), htonl(0xffffff00));
-	put("/proc/net/route", text);
-}
-
-static void cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evidence(void **state)
-{
-	static const char *const remedies[] = {
-		IPV4 "/all/arp_ignore", IPV4 "/eth1/arp_ignore", IPV4 "/eth1/arp_filter"};
-	struct cn_doctor_patient p = rdma_host();
-
-	(void)state;
-	put_routes(0x0a000000, 0xffffff00, 0);
-	assert_int_equal(examine(&p), 0); /* the settings cannot be read */
-	for (size_t i = 0; i < CN_ARRAY_LEN(remedies); i++) {
-		put(remedies[i], "0");
-	}
-	for (size_t i = 0; i < CN_ARRAY_LEN(remedies); i++) {
-		assert_int_equal(examine(&p), 1);
-		assert_non_null(strstr(said, "eth1 is in the subnet of eth0"));
-		assert_non_null(strstr(said, "`sysctl net.ipv4.conf.all.arp_ignore=1`"));
-		put(remedies[i], "1");
-		assert_int_equal(examine(&p), 0);
-		put(remedies[i], "0");
-	}
-	put("/sys/class/net/eth1/flags", "0x1083"); /* `arp off` */
-	assert_int_equal(examine(&p), 0);
-	put("/sys/class/net/eth1/flags", "0x1003");
-	put_routes(0x0a000000, 0xffffff00, 0x0a000101);
-	assert_int_equal(examine(&p), 0);
-	put_routes(0x0a000000, 0xff000000, 0);
-	assert_int_equal(examine(&p), 0);
-	put_routes(0x0a000100, 0xffffff00, 0);
-	put("/proc/net/arp", ARP "10.0.0.2 0x1 0x2 02:00:00:00:00:01 * eth0\n"
-				 "10.0.1.2 0x1 0x2 02:00:00:00:00:01 * eth1\n"
-				 "10.0.0.3 0x1 0x0 00:00:00:00:00:00 * eth1");
-	assert_int_equal(examine(&p), 0);
-	put("/proc/net/arp", ARP "10.0.0.2 0x1 0x2 02:00:00:00:00:01 * eth1");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "eth1 hears neighbours of eth0"));
-}
-
-static void cn_doctor_examine__rdma_subnet_is_routed_elsewhere__filters_are_named(void **state)
-{
-	struct cn_doctor_patient p = rdma_host();
-
-	(void)state;
-	put_routes(0x0a000000, 0xffffff00, 0);
-	put(IPV4 "/all/arp_ignore", "1");
-	put(IPV4 "/all/rp_filter", "1");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "takes eth1, so eth0 answers no ARP"));
-	assert_non_null(strstr(said, "`sysctl net.ipv4.conf.all.rp_filter=2`"));
-	put(IPV4 "/eth0/rp_filter", "2");
-	assert_int_equal(examine(&p), 0);
-	put(IPV4 "/eth0/arp_filter", "1");
-	assert_int_equal(examine(&p), 1);
-	put("/proc/net/fib_triestat", "Main:\nId 100:");
-	assert_int_equal(examine(&p), 0);
-	put("/proc/net/fib_triestat", "Main:");
-	put_routes(0x0a000100, 0xffffff00, 0);
-	assert_int_equal(examine(&p), 0);
-}
-
-static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)
-{
-	struct cn_doctor_patient p = rdma_host();
-
-	(void)state;
-	put(MLX5 "/ports/2/gids/2", "::");
-	put("/sys/class/net/eth0/address",
-		"00:00:10:49:fe:80:00:00:00:00:00:00:01:02:03:04:05:06:07:08");
-	assert_int_equal(examine(&p), 0);
-	put("/sys/class/net/eth0/address", "fe:80:00:00:00:00");
-	put(MLX5 "/device/vendor", "0x8086");
-	put(MLX5 "/node_type", "4: RNIC");
-	assert_int_equal(examine(&p), 1);
-	assert_true(strstr(said, "family irdma") != NULL && strstr(said, "enable_roce") != NULL);
-	put(MLX5 "/node_type", "7: unspecified");
-	put(MLX5 "/device/vendor", "0x1d0f");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "Elastic Fabric Adapter"));
-}
-
-static void cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address(void **state)
-{
-	const struct {
-		struct cn_conf_rdma conf;
-		const char *says;
-	} cases[] = {
-		{{.device = (char[]){"mlx5_1"}, .port = 2, .gid_index = 2, .pkey = 0xffff}, NULL},
-		{{.device = (char[]){"mlx5_0"}, .gid_index = -1, .pkey = -1}, "is on mlx5_1"},
-		{{.port = 1, .gid_index = -1, .pkey = -1}, "is on port 2"},
-		{{.gid_index = 1, .pkey = -1}, "no GID"},
-		{{.gid_index = 3, .pkey = -1}, "no GID"},
-		{{.gid_index = -1, .pkey = 0x8001}, "no partition key 0x8001"},
-	};
-	struct cn_doctor_patient p = rdma_host();
-
-	(void)state;
-	for (uint32_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
-		rdma_conf = cases[i].conf;
-		assert_int_equal(examine(&p), cases[i].says != NULL);
-		assert_non_null(
-			strstr(said, cases[i].says != NULL ? cases[i].says : "2 of mlx5_1"));
-	}
-}
-
 static void cn_doctor_examine__poll_thread__not_pinned_or_nowhere(void **state)
 {
 	struct cn_doctor_patient p = patient();
@@ -634,51 +353,6 @@ static void cn_cmd_doctor__arguments__exit_status(void **state)
 	assert_int_equal(cn_cmd_doctor(2, bad), CN_CMD_USAGE);
 	assert_int_equal(cn_cmd_doctor(3, two), CN_CMD_USAGE);
 	assert_int_equal(cn_cmd_doctor(2, none), CN_CMD_FAILED);
-}
-
-static void cn_doctor_examine__rdma__each_thing_that_is_missing(void **state)
-{
-	static const struct {
-		const char *path;
-		const char *line; /**< NULL: it is not there */
-		const char *says;
-	} cases[] = {
-		{"/dev/infiniband/rdma_cm", NULL, "modprobe rdma_ucm"},
-		{"/dev/infiniband/uverbs1", NULL, "uverbs1: No such file"},
-		{"/sys/class/infiniband_verbs/uverbs1/ibdev", NULL, "modprobe ib_uverbs"},
-		{"/etc/libibverbs.d/mlx5.driver", NULL, "ibverbs-providers"},
-		{MLX5 "/ports/2/gids/2", NULL, "no RDMA device has this node's address 10.0.0.1"},
-		{MLX5 "/ports/2/state", "1: DOWN", "not active (1: DOWN)"},
-	};
-	struct cn_doctor_patient p;
-
-	(void)state;
-	for (uint32_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
-		p = rdma_host();
-		assert_int_equal(examine(&p), 0);
-		if (cases[i].line != NULL) {
-			put(cases[i].path, cases[i].line);
-		} else {
-			char path[256];
-			(void)snprintf(path, sizeof path, "%s%s", root, cases[i].path);
-			assert_int_equal(unlink(path), 0);
-		}
-		assert_int_equal(examine(&p), 1);
-		assert_non_null(strstr(said, cases[i].says));
-	}
-	p = rdma_host();
-	p.process.lockable = 8u << 20;
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "may lock only 8192 KiB"));
-	p.process.lockable = 64u << 20;
-	put("/sys/class/net/eth0/mtu", "4200");
-	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "needs about 80 MiB"));
-	put("/sys/class/net/eth0/mtu", "1500");
-	assert_int_equal(examine(&p), 0);
-	p.rdma = NULL;
-	assert_int_equal(examine(&p), 0);
-	assert_null(strstr(said, "RDMA"));
 }
 
 /** Runs the command with its standard error in `said`. @return its status */
@@ -799,7 +473,6 @@ static void cn_doctor_xdp_obstacle__drivers_that_refuse_silently__named(void **s
 
 int main(void)
 {
-#define ON_A_HOST(f) cmocka_unit_test_setup_teardown(f, healthy, clean)
 	const struct CMUnitTest tests[] = {
 		ON_A_HOST(cn_doctor_examine__healthy__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__real_time_budget__found_for_a_spinning_thread),
@@ -815,13 +488,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__little_locked_memory__found_where_a_device_pins_it),
 		ON_A_HOST(cn_doctor_examine__priority_and_quota__judged_as_the_start_would),
 		ON_A_HOST(cn_doctor_examine__optional_hugepages_missing__nothing_to_fix),
-		ON_A_HOST(cn_doctor_examine__rdma_subnet_is_routed_elsewhere__filters_are_named),
-		ON_A_HOST(cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address),
-		ON_A_HOST(cn_doctor_examine__rdma_settings__held_against_the_port_with_the_address),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
-		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
-		ON_A_HOST(cn_doctor_examine__two_rdma_links__each_port),
-		ON_A_HOST(cn_doctor_examine__rdma_port_shares_its_network__arp_ignore_on_evidence),
 		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),
 		ON_A_HOST(cn_doctor_examine__large_cluster__limits_to_raise),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),

@@ -62,12 +62,19 @@ static void distrust(struct cn_transport *t, struct cn_rdma_link *l)
 	begin(t, l);
 }
 
+/** A connection cuts its messages into packets of its own MTU, which may pass a narrow path. */
+static bool limits_pieces(const struct cn_rdma_link *l, uint32_t narrow)
+{
+	return narrow != 0 && narrow < l->path_mtu;
+}
+
 /** Puts the wider paths in doubt once one path is found narrow, since the narrow port may be our
  * own. Long frames now take all connections, and one that is too long would end its connection. */
 static void distrust_wider(struct cn_transport *t, uint32_t narrow)
 {
 	for (struct cn_rdma_peer *p = t->peer; p < t->peer + t->n_peers; p++) {
-		if (can_search(t, p->link) && p->link->piece > CN_MAX(narrow, PIECE_MIN)) {
+		if (can_search(t, p->link) && limits_pieces(p->link, narrow) &&
+			p->link->piece > CN_MAX(narrow, PIECE_MIN)) {
 			distrust(t, p->link);
 		}
 	}
@@ -79,7 +86,7 @@ static void apply(struct cn_transport *t, struct cn_rdma_peer *p, uint32_t narro
 	struct cn_rdma_link *l = p->link;
 	uint32_t before = l->search.is_first ? t->face.mtu : cn_rdma_mtu_of(t, p);
 
-	l->piece = narrow != 0 ? CN_MIN(CN_MAX(narrow, PIECE_MIN), l->elem) : l->elem;
+	l->piece = limits_pieces(l, narrow) ? CN_MIN(CN_MAX(narrow, PIECE_MIN), l->elem) : l->elem;
 	if (!l->search.is_first && narrow != 0 && narrow < before) {
 		distrust_wider(t, narrow);
 	}

@@ -138,6 +138,7 @@ static void vlan_and_path_are_narrow__long_frames_avoid_the_group(void **state)
 	bed_turn(5);
 	bed_expect(2, 3000, 1);
 	assert_true(logs("to node 2 carries 1444 bytes in a packet, although the ports take 4096"));
+	assert_int_equal(bed[0].t->peer[0].link->piece, bed[0].t->peer[0].link->elem);
 }
 
 static void no_datagram_passes__the_last_result_stays(void **state)

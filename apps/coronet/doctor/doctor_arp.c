@@ -18,6 +18,7 @@ struct search {
 	const struct cn_doctor_rdma_link *link;
 	uint32_t network, mask;  /**< the link's network, in network order; mask 0: not known */
 	char first[IF_NAMESIZE]; /**< the interface of the first route to that network */
+	bool has_narrower_route; /**< into that network, by the link's interface */
 	char other[IF_NAMESIZE]; /**< an interface that answers ARP for the link; empty: none */
 };
 
@@ -103,6 +104,9 @@ static void find_subnet(struct search *s, char *const *route)
 
 static void find_same_subnet(struct search *s, char *const *route)
 {
+	s->has_narrower_route |= strcmp(route[ROUTE_DEVICE], s->link->interface) == 0 &&
+				 (hex(route[ROUTE_NETWORK]) & s->mask) == s->network &&
+				 ntohl(hex(route[ROUTE_MASK])) > ntohl(s->mask);
 	if (hex(route[ROUTE_GATEWAY]) == 0 && hex(route[ROUTE_NETWORK]) == s->network &&
 		hex(route[ROUTE_MASK]) == s->mask) {
 		if (s->first[0] == '\0') {
@@ -134,13 +138,13 @@ static void check_route_back(struct cn_doctor *x, const char *subject, const str
 	const bool is_strict = setting(x, own, "rp_filter") == 1;
 	char line[CN_DOCTOR_LINE];
 
-	if (strcmp(s->first, own) == 0 || (!is_strict && setting(x, own, "arp_filter") <= 0)) {
+	if (strcmp(s->first, own) == 0 || s->has_narrower_route ||
+		(!is_strict && setting(x, own, "arp_filter") <= 0)) {
 		return;
 	}
 	cn_doctor_note(x, cn_doctor_read_field(x, "/proc/net/fib_triestat", "Id ", line),
 		"%s: the route to its subnet takes %s, so %s answers no ARP unless a rule routes "
-		"its "
-		"address: `sysctl net.ipv4.conf.%s`",
+		"its address: `sysctl net.ipv4.conf.%s`",
 		subject, s->first, own,
 		is_strict ? "all.rp_filter=2" : "all.arp_ignore=1`, and no `arp_filter");
 }

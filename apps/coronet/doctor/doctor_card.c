@@ -192,7 +192,7 @@ static void check_near_hugepages(struct cn_doctor *x, const struct card *card)
 {
 	char node[CN_DOCTOR_LINE];
 
-	if (x->p->hugepages_mib == 0 ||
+	if (!x->p->has_dpdk_hugepages ||
 		!cn_doctor_read(x, node, PCI_DIR "/%s/numa_node", card->address) ||
 		strtol(node, NULL, 10) < 0 || has_hugepages(x, node) || !has_hugepages(x, "*")) {
 		return;

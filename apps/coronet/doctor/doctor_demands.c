@@ -27,6 +27,7 @@ static void fill_dpdk(
 	}
 	p->dpdk_memory_mib = c->dpdk.memory_mib;
 	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
+		p->has_dpdk_hugepages = true;
 		p->hugepages_mib = c->dpdk.memory_mib;
 		p->hugepages_required = c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
 		if (c->dpdk.eal != NULL && c->dpdk.eal->needs_files) {

@@ -43,6 +43,7 @@ struct cn_doctor_rdma;
 /** What is looked at. */
 struct cn_doctor_patient {
 	const char *root;         /**< where proc, sys and dev are: "" on a host */
+	bool has_dpdk_hugepages;  /**< DPDK takes some of those below */
 	uint32_t hugepages_mib;   /**< hugepages that are to be free [MiB]; 0: none are needed */
 	uint64_t dpdk_page_sizes; /**< page sizes that DPDK can use; see hugepage_room.h */
 	bool hugepages_required;  /**< the daemon does not start without hugepages */

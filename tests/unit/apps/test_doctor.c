@@ -223,6 +223,9 @@ static void cn_doctor_examine__no_hugepages_at_the_card__fatal_for_some_drivers(
 	put(POOL(0), "128");
 	put(POOL(1), "0");
 	assert_int_equal(examine(&p), 0);
+	assert_null(strstr(said, "has no hugepages"));
+	p.has_dpdk_hugepages = true;
+	assert_int_equal(examine(&p), 0);
 	assert_non_null(strstr(said, "NUMA node 1 has no hugepages, so its memory is far"));
 	put(PCI "/vendor", "0x1af4");
 	assert_int_equal(examine(&p), 1);

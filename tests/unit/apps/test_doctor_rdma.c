@@ -128,6 +128,10 @@ static void cn_doctor_examine__rdma_subnet_is_routed_elsewhere__filters_are_name
 	put("/proc/net/fib_triestat", "Main:");
 	put_routes(0x0a000100, 0xffffff00, 0);
 	assert_int_equal(examine(&p), 0);
+	put("/proc/net/route", ROUTES "eth1\t0000000A\t0\t1\t0\t0\t0\t00FFFFFF\t0\t0\t0\n"
+				      "eth0\t0000000A\t0\t1\t0\t0\t0\t00FFFFFF\t0\t0\t0\n"
+				      "eth0\t0200000A\t0\t1\t0\t0\t0\tFFFFFFFF\t0\t0\t0");
+	assert_int_equal(examine(&p), 0);
 }
 
 static void cn_doctor_examine__other_kinds_of_rdma__found_by_the_hardware_address(void **state)

@@ -117,9 +117,8 @@ void cn_next_ring_name_unknown(
 	}
 	if (!s->watches_all && unknown.n != 0 && n_staying > 1) {
 		(void)fprintf(out,
-			"No heartbeats show the paths between %s and the other nodes. On knet, ask "
-			"on "
-			"each node that stays too, or run corosync-cfgtool -s there.\n",
+			"No heartbeats show the paths between %s and the other nodes. On knet, "
+			"check them with corosync-cfgtool -s on each node that stays.\n",
 			cn_status_text_nodes(&unknown).text);
 	}
 }

@@ -195,6 +195,16 @@ enum cn_stop_answer cn_stop_check_unsteady(const struct cn_status_ids *silent,
 	return has_other_failed ? CN_STOP_NO : CN_STOP_UNKNOWN;
 }
 
+static bool names_a_member(const struct cn_status *s, const struct cn_stop_question *q)
+{
+	for (const uint32_t *id = q->nodes.id; id < q->nodes.id + q->nodes.n; id++) {
+		if (cn_ids_has(s->members.id, s->members.n, *id)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 enum cn_stop_answer cn_stop_check(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
 {
@@ -210,8 +220,15 @@ enum cn_stop_answer cn_stop_check(
 	answer = check_quorum(s, &after, &gone, out);
 	name_silent(&s->silent, &s->crashed, out);
 	/* Pacemaker fences a node that leaves the ring unasked, even if the others keep quorum. */
-	if (gone.n != q->nodes.n) {
+	if (gone.n != q->nodes.n && names_a_member(s, q)) {
 		answer = CN_STOP_NO;
+		if (s->silent.n > s->crashed.n && cn_ids_has(q->nodes.id, q->nodes.n, s->node_id)) {
+			(void)fprintf(out,
+				"If only this node's path has failed, run coronet ok-to-stop %u on "
+				"a third "
+				"node.\n",
+				s->node_id);
+		}
 	} else if (answer == CN_STOP_YES) {
 		cn_next_ring_name_unknown(s, &gone, out);
 	}

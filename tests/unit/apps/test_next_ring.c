@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#define ASK_ELSEWHERE \
+	"If only this node's path has failed, run coronet ok-to-stop 1 on a third node.\n"
 #define LEAVES(id) "The next ring would leave node " #id " out: "
 #define LOSES(have, needs)                                                      \
 	"The cluster would lose quorum: it would have " #have " of the " #needs \
@@ -132,7 +134,8 @@ static void silent_member__its_other_paths_are_unknown__it_is_not_counted(void *
 	(void)state;
 	begin(4, 1);
 	node_of(3)->unheard_ns = CN_SEC(2);
-	expect(1, CN_STOP_NO, LOSES(2, 3) "Node 3 is not counted: no heartbeat comes from it.\n");
+	expect(1, CN_STOP_NO,
+		LOSES(2, 3) "Node 3 is not counted: no heartbeat comes from it.\n" ASK_ELSEWHERE);
 }
 
 static void left_out__has_a_replica__it_is_no_copy(void **state)
@@ -164,7 +167,8 @@ static void silent_member__votes_to_spare__only_it_may_stop(void **state)
 	(void)state;
 	begin(5, 1);
 	node_of(3)->unheard_ns = CN_SEC(2);
-	expect(1, CN_STOP_NO, "Node 3 is not counted: no heartbeat comes from it.\n");
+	expect(1, CN_STOP_NO, "Node 3 is not counted: no heartbeat comes from it.\n" ASK_ELSEWHERE);
+	expect(6, CN_STOP_YES, "Node 3 is not counted: no heartbeat comes from it.\n");
 	expect(3, CN_STOP_YES, "Node 3 is not counted: no heartbeat comes from it.\n");
 }
 
@@ -175,9 +179,8 @@ static void no_heartbeats__own_links_count_and_other_paths_are_named(void **stat
 	node_of(3)->state = CN_NODE_CLASSIC;
 	expect(3, CN_STOP_YES, "");
 	expect(4, CN_STOP_YES,
-		"No heartbeats show the paths between node 3 and the other nodes. On knet, ask on "
-		"each "
-		"node that stays too, or run corosync-cfgtool -s there.\n");
+		"No heartbeats show the paths between node 3 and the other nodes. On knet, "
+		"check them with corosync-cfgtool -s on each node that stays.\n");
 	s.node[2].link[0].state = CN_STATUS_LINK_DOWN;
 	expect_now(4, CN_STOP_NO,
 		LEAVES(3) "it does not hear node 1, and it is not heard by node 1.\n" LOSES(2, 3));

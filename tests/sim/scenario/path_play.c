@@ -8,17 +8,21 @@
 #include "tests/sim/scenario/scenario.h"
 #include "tests/sim/scenario/sharing_load.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define SHORT_LEN 64u
 #define LONG_LEN  65536u
 /** Messages that a flooding client keeps in its queue. */
 #define QUEUED 32u
-/** What a frame carries, and the window of a ring without congestion control [bytes]. */
+/** What a frame carries, and the largest window [bytes]. */
 #define PAYLOAD      1372u
 #define WINDOW_BYTES (512u * PAYLOAD)
 /** A slow path is measured for so many windows, or single messages would decide its rate. */
 #define WINDOWS_MEASURED 8u
+/** Corosync's window, and its part of a visit [frames]. */
+#define COROSYNC_WINDOW 50u
+#define COROSYNC_VISIT  17u
 /** The other flow has so many pieces in the queue. As with TCP they grow, and then fall back. */
 #define FOREIGN_PIECES 32u
 #define FOREIGN_CYCLE  (24u * FOREIGN_PIECES)
@@ -32,11 +36,14 @@ struct play {
 	uint32_t n_rings;                   /**< of node 1, before the impairments */
 	uint32_t n_pieces;                  /**< that the other flow has sent */
 
+	/** When each short message was sent; for the first `n_short`, how long it has taken. */
+	CN_TRACE_VEC(cn_ns) short_ns;
+	bool lost_member;
+
 	/* What the last node has delivered, up to the record `n_read` of the trace. */
 	uint32_t n_read;
 	uint64_t bytes;
 	uint32_t n_short;
-	cn_ns short_ns;
 	cn_ns delivered_at;
 	cn_ns silence;
 };
@@ -120,6 +127,7 @@ static void send_short(void *env, uint64_t arg)
 	}
 	if (cn_load_waiting_of(p->sim->node[0]->load, p->sender) < QUEUED) {
 		cn_scenario_send(p->sim, 1, p->sender, SHORT_LEN, false);
+		*CN_TRACE_PUSH(&p->short_ns) = p->sim->now;
 	}
 	cn_sim_at(p->sim, p->sim->now + cn_rng_below(&p->rng, CN_SEC(2) / p->path->short_rate),
 		send_short, p, arg);
@@ -133,16 +141,22 @@ static void read_trace(struct play *p)
 	for (; p->n_read < t->rec.n; p->n_read++) {
 		const struct cn_trace_rec *rec = &t->rec.at[p->n_read];
 
+		if (rec->kind == CN_TR_CONF && p->n_rings != 0) {
+			const struct cn_trace_conf *conf = &t->conf.at[rec->conf];
+
+			p->lost_member |=
+				conf->kind == CN_CONF_REGULAR && conf->members.n < p->path->n_nodes;
+		}
 		if (rec->kind != CN_TR_DELIVER || rec->proc != proc) {
 			continue;
 		}
 		p->silence = CN_MAX(p->silence, rec->at - p->delivered_at);
 		p->delivered_at = rec->at;
-		if (t->msg.at[rec->msg].pid == p->sender) {
-			p->n_short++;
-			p->short_ns += rec->at - t->msg.at[rec->msg].submitted;
-		} else {
+		if (t->msg.at[rec->msg].len > SHORT_LEN * 16) {
 			p->bytes += t->msg.at[rec->msg].len;
+		} else if (t->msg.at[rec->msg].pid == p->sender &&
+			   t->msg.at[rec->msg].what == CN_TRACE_MCAST) {
+			p->short_ns.at[p->n_short++] = rec->at - t->msg.at[rec->msg].submitted;
 		}
 	}
 }
@@ -184,7 +198,8 @@ static void form(struct play *p)
 	const struct cn_path_setup *path = p->path;
 	struct cn_sim *s = p->sim;
 	const cn_ns latency = path->is_new ? path->rtt / 2 : s->opt.latency;
-	const cn_ns settled = CN_MS(30) + 4 * latency * path->n_nodes;
+	const cn_ns frame_time = cn_path_window_time(path) / (WINDOW_BYTES / PAYLOAD);
+	const cn_ns settled = CN_MS(30) + (4 * latency + frame_time) * path->n_nodes;
 
 	cn_scenario_form(s);
 	cn_scenario_wait(s, 16 * settled);
@@ -224,6 +239,10 @@ static void impair(struct play *p)
 	const struct cn_path_setup *path = p->path;
 	struct cn_sim *s = p->sim;
 
+	read_trace(p);
+	for (uint32_t i = 0; i < path->n_nodes; i++) {
+		p->lost_member |= s->node[i]->n_members < path->n_nodes;
+	}
 	p->n_rings = s->node[0]->n_rings;
 	/* A ring that overflows its buffers is chaotic, so no two plays may begin alike. */
 	set_latency(s, path, path->rtt / 2 + cn_rng_below(&p->rng, path->rtt / 64));
@@ -249,7 +268,19 @@ static struct cn_sim *open_sim(const struct cn_path_setup *path, bool is_control
 	o.join = CN_MS(50);
 	o.net_switch = path->links;
 	o.unicast = path->links.no_multicast;
-	o.release_070 = !is_controlled;
+	/* The default timeouts, with the short patience: heartbeats wait in the same queues. */
+	o.silence = o.token;
+	o.starts_at_once = true;
+	o.token += CN_MS(650) * (path->n_nodes - 2);
+	o.retransmit = o.token * 5 / 21;
+	o.hold = o.retransmit * 4 / 5 - CN_MS(10);
+	o.consensus = o.token * 6 / 5;
+	if (!is_controlled) {
+		o.silent = UINT64_MAX;
+		o.release_070 = UINT64_MAX;
+		o.window_size = COROSYNC_WINDOW;
+		o.max_messages = COROSYNC_VISIT;
+	}
 	s = cn_sim_open(&o);
 	s->max_events = UINT32_MAX;
 	if (path->is_new) {
@@ -274,6 +305,26 @@ static struct counts count(const struct cn_sim *s)
 	return sum;
 }
 
+static int by_time(const void *a, const void *b)
+{
+	return (*(const cn_ns *)a > *(const cn_ns *)b) - (*(const cn_ns *)a < *(const cn_ns *)b);
+}
+
+/** Ends the record of short messages. One that is still under way counts with its age. */
+static cn_ns short_p50(struct play *p, uint32_t first)
+{
+	const uint32_t n = p->short_ns.n - first;
+
+	if (n == 0) {
+		return CN_NEVER;
+	}
+	for (uint32_t i = p->n_short; i < p->short_ns.n; i++) {
+		p->short_ns.at[i] = p->sim->now - p->short_ns.at[i];
+	}
+	qsort(p->short_ns.at + first, n, sizeof(cn_ns), by_time);
+	return p->short_ns.at[first + n / 2];
+}
+
 /* A repair can release a backlog faster than any link, so only what was also sent counts. */
 static struct cn_path_result measure(struct play *p, uint32_t windows)
 {
@@ -291,8 +342,8 @@ static struct cn_path_result measure(struct play *p, uint32_t windows)
 			1e3 / (double)(s->now - began),
 		.dropped = 100.0 * (double)(cn_net_switch_drops(s->net) - drops) /
 			   (double)(count(s).datagrams - sent.datagrams + 1),
-		.short_us = (double)(p->short_ns - before.short_ns) / 1e3 /
-			    CN_MAX(p->n_short - before.n_short, 1u),
+		.short_p50 = short_p50(p, before.n_short),
+		.lost_member = p->lost_member,
 		.is_same_ring = s->node[0]->n_rings == p->n_rings,
 		.silence = CN_MAX(p->silence, s->now - p->delivered_at)};
 }
@@ -327,5 +378,6 @@ struct cn_path_result cn_path_play(const struct cn_path_setup *path, bool is_con
 		*check = p.sim->check;
 	}
 	cn_sim_close(p.sim);
+	free(p.short_ns.at);
 	return result;
 }

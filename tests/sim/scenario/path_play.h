@@ -30,12 +30,13 @@ struct cn_path_result {
 	cn_ns time;        /**< of the measurement */
 	double mb_s;       /**< of all floods, as the last node delivers them */
 	double dropped;    /**< by the switch [% of the datagrams] */
-	double short_us;   /**< mean time of the short messages */
+	cn_ns short_p50;   /**< of the short messages; CN_NEVER: none was under way */
 	bool is_same_ring; /**< no new ring has formed */
+	bool lost_member;  /**< a ring has formed without some node */
 	cn_ns silence;     /**< longest time without a delivery since the burst has ended */
 };
 
-/** @return how long the bottleneck, or the round trip, takes for a window without control */
+/** @return how long the bottleneck, or the round trip, takes for the largest window */
 cn_ns cn_path_window_time(const struct cn_path_setup *path);
 
 /** @return the time in which a flood must have its rate after its start or a burst of loss */
@@ -46,6 +47,8 @@ cn_ns cn_path_allowance(const struct cn_path_setup *path);
  * begins sooner if `windows` windows have been delivered. It lasts for twice as many, but at
  * most for twice the allowance, or a slow recovery would vanish in the mean.
  *
+ * @param is_controlled false for nodes like Corosync's: the token rotates, with a window of 50
+ *                      frames and 17 for a visit
  * @param check gets the violations of the usual predicates; NULL: they are not checked
  */
 struct cn_path_result cn_path_play(const struct cn_path_setup *path, bool is_controlled,

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Congestion control does no harm. Each seed is a path with any number of impairments, which is
- * played with the control and without. The first seeds are the paths of `directed`, and the others
- * are drawn. Predicates, beside the usual ones:
+ * played with the control, and with Corosync's protocol and window. The first seeds are the paths
+ * of `directed`, and the others are drawn. Predicates, beside the usual ones:
  *
- * E1  Outside hot shared rings the floods have 0.8 of their rate without the control, at the latest
- *     2 s or 50 round trips after their start, or after a burst of loss. Both rates count less the
- *     share of the datagrams that the switch drops.
- *     Some misses on drawn paths are known harms, and a sweep fails only for too many.
+ * E1  The floods have 0.8 of Corosync's rate, at the latest 2 s or 50 round trips after their
+ *     start, or after a burst of loss. From 1,000 drawn paths on, the geometric mean is at least 4.
  * E2  Once the path has healed from that burst, the ring is never silent for much longer.
+ * E3  No member is lost, unless one is lost with Corosync too.
+ * E4  Short messages have a median below 1 s, if it is below 0.2 s with Corosync.
  */
 #include "tests/sim/scenario/path_play.h"
 #include "tests/sim/seeds.h"
@@ -20,29 +20,32 @@
 /** The longest queue of another flow, in time. */
 #define FOREIGN_MS 200u
 #define RATE_LEAST 0.8
+/** The least geometric mean of the ratios, and the paths from which chance cannot decide it. */
+#define MEAN_LEAST 4.0
+#define MEAN_PATHS 1000u
+/** The bounds of E4. */
+#define SHORT_MOST     CN_SEC(1)
+#define SHORT_COROSYNC CN_MS(200)
 /** One timeout can decide a short play. So a drawn path fails only by the mean of many plays, each
  * with other losses and twice as long as the one before. */
 #define WINDOWS_LEAST 8u
 #define WINDOWS_MOST  256u
-#define PLAYS_MOST    10u
+#define PLAYS_MOST    6u
+/** A fixed window has nothing to learn, so its first play is so many times shorter. */
+#define FIXED_SHORTER 4u
 /** The timeouts of the token and of consensus, and the windows that a ring may hold undelivered. */
 #define NEW_RING         CN_MS(6600)
 #define RECOVERY_WINDOWS 8u
 
-/** Counts of a sweep: its paths, and those of each known harm. */
-enum mark { PATHS, SLOWER_THAN_OVERFLOW, BRIEF_OUTAGES, RANDOM_LOSS, NARROW_MISS, N_MARKS };
+/** Counts of a sweep. */
+enum mark { DRAWN, SHORT_JUDGED, COROSYNC_LOSES_MEMBER, N_MARKS };
 
-static const char *const mark_names[N_MARKS] = {[PATHS] = "paths",
-	[SLOWER_THAN_OVERFLOW] = "slower than a flood that overflows the switch",
-	[BRIEF_OUTAGES] = "slower beside outages of under a millisecond",
-	[RANDOM_LOSS] = "slower beside random loss, between two near sites",
-	[NARROW_MISS] = "at 0.7 to 0.8 of the rate"};
-/** So many paths may have a harm, and one more for so many paths of the sweep. */
-#define HARMS_LEAST 2u
-static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100,
-	[BRIEF_OUTAGES] = 500,
-	[RANDOM_LOSS] = 500,
-	[NARROW_MISS] = 500};
+static const char *const mark_names[N_MARKS] = {[DRAWN] = "drawn paths",
+	[SHORT_JUDGED] = "paths on which Corosync delivers short messages in 0.2 s",
+	[COROSYNC_LOSES_MEMBER] = "paths on which Corosync loses a member"};
+
+/** Over the drawn paths so far: the sum of the logarithms of their ratios, and the least ratio. */
+static double log_sum, least_ratio = INFINITY;
 
 #define RING(n, floods, rate)    .n_nodes = (n), .flooders = (floods), .short_rate = (rate)
 #define LINKS(sender, port, kib) .links = {(sender), (port), KIB * (kib), .no_multicast = true}
@@ -51,8 +54,8 @@ static const uint32_t harm_every[N_MARKS] = {[SLOWER_THAN_OVERFLOW] = 100,
 #define DIRECTED_WINDOWS         24u
 #define DIRECTED_PLAYS_FOREIGN   3u
 
-/** Each needs a rule of the control. One play decides these. Behind another flow's queue, the
- * rate of a play varies twofold by chance, so there the mean of a few plays does. */
+/** Each is hard for some rule of the control. One play decides these. Behind another flow's queue,
+ * the rate of a play varies twofold by chance, so there the mean of a few plays does. */
 static const struct cn_path_setup directed[] = {
 	/* clang-format off */
 	/* Long paths. */
@@ -84,15 +87,32 @@ static const struct cn_path_setup directed[] = {
 		.rtt = CN_US(1183), .loss_ppm = 9400, .foreign_bytes = 1454 * KIB},
 	{RING(4, 6, 0), .is_new = true, .is_staggered = true, .links = {161, 54, 1476 * KIB},
 		.rtt = CN_MS(8), .foreign_bytes = 659 * KIB},
+	/* Slow links with deep queues, in which heartbeats wait behind the window. */
+	{RING(8, 1, 0), .is_new = true, LINKS(10, 10000, 8192), .rtt = CN_MS(20)},
+	{RING(3, 1, 0), .is_new = true, LINKS(2, 10000, 8192), .rtt = CN_US(60)},
+	/* Long paths with small buffers, which a large window overflows. */
+	{RING(3, 2, 20), .is_new = true, LINKS(10000, 10, 48), .rtt = CN_MS(20)},
+	{RING(3, 2, 20), .is_new = true, LINKS(10000, 20, 96), .rtt = CN_MS(60)},
+	/* Another flow leaves less of the buffer than the smallest window needs. */
+	{RING(4, 2, 0), .n_far = 1, LINKS(103, 9, 57), .rtt = CN_US(1182), .burst_ppm = 380000,
+		.burst = CN_SEC(2), OUTAGE(48000, 4000000), .foreign_bytes = 43 * KIB},
+	/* Short messages of a node that retransmits for the others at each visit. */
+	{RING(3, 2, 967), LINKS(117, 108, 1701), .rtt = CN_MS(10), .loss_ppm = 32000},
+	/* A rare short message behind its own node's flood, on a parked token. */
+	{RING(8, 1, 1), .is_new = true, LINKS(63, 7, 3858), .rtt = CN_US(3679),
+		OUTAGE(84000, 4000000)},
+	/* Corosync's visit takes 1.4 s, and one outage hits all heartbeats behind it. */
+	{RING(8, 1, 0), .is_new = true, LINKS(1, 1, 1596), .rtt = CN_MS(2),
+		OUTAGE(100000, 1000000)},
 	/* clang-format on */
 };
 
 /** @return a number of which each order of magnitude is as likely as any other */
-static uint64_t draw_log(struct cn_rng *r, uint64_t least, uint64_t most)
+static uint64_t draw_log(struct cn_rng *r, uint64_t low, uint64_t high)
 {
 	const double fraction = (double)cn_rng_below(r, CN_PPM) / CN_PPM;
 
-	return (uint64_t)((double)least * pow((double)most / (double)least, fraction));
+	return (uint64_t)((double)low * pow((double)high / (double)low, fraction));
 }
 
 static bool one_in(struct cn_rng *r, uint32_t n)
@@ -103,7 +123,7 @@ static bool one_in(struct cn_rng *r, uint32_t n)
 /** The bottleneck is at the hosts, which have long queues, or at the ports of the switch. */
 static void draw_links(struct cn_rng *r, struct cn_path_setup *p)
 {
-	const uint32_t mbit = (uint32_t)draw_log(r, 20, one_in(r, 2) ? 1000 : 100000);
+	const uint32_t mbit = (uint32_t)draw_log(r, 1, one_in(r, 2) ? 1000 : 100000);
 	const uint32_t faster = (uint32_t)draw_log(r, mbit, CN_MIN(100 * mbit, 100000u));
 	const bool is_at_hosts = one_in(r, 3);
 
@@ -174,8 +194,9 @@ static void print_path(const struct cn_path_setup *p)
 
 static void print_result(const char *name, const struct cn_path_result *r)
 {
-	printf("  %s: %.2f MB/s, %.1f %% dropped, short %.0f us, silent %.0f ms", name, r->mb_s,
-		r->dropped, r->short_us, (double)r->silence / 1e6);
+	printf("\t%s: %.3f MB/s, %.1f %% dropped, short %.1f ms, silent %.0f ms%s\n", name, r->mb_s,
+		r->dropped, r->short_p50 != CN_NEVER ? (double)r->short_p50 / 1e6 : 0,
+		(double)r->silence / 1e6, r->lost_member ? ", a member lost" : "");
 }
 
 /**
@@ -195,98 +216,87 @@ static void check_silence(
 	}
 }
 
-/** A flood can gain rate by overflowing a small buffer, which is what the control is to prevent. */
-static double net_rate(const struct cn_path_result *r)
+static void check_members_and_delay(const struct cn_path_result *with,
+	const struct cn_path_result *reference, struct cn_check *ret)
 {
-	return r->mb_s * (1 - r->dropped / 100);
+	if (with->lost_member && !reference->lost_member) {
+		cn_check_fail(ret, "E3", CN_TRACE_NONE, "a member is lost");
+	}
+	if (reference->short_p50 < SHORT_COROSYNC && with->short_p50 != CN_NEVER &&
+		with->short_p50 >= SHORT_MOST) {
+		cn_check_fail(ret, "E4", CN_TRACE_NONE, "short messages take %.0f ms, not %.0f",
+			(double)with->short_p50 / 1e6, (double)reference->short_p50 / 1e6);
+	}
 }
 
-/**
- * The search for the cause of a loss, or for a window that fits a small buffer, can take longer
- * than the allowance. And a window that ends within a brief outage waits for a timeout, while a
- * larger one outlasts it.
- *
- * @param dropped without the control [%]
- * @return PATHS if the miss of E1 is no known harm
- */
-static enum mark known_harm(const struct cn_path_setup *path, double ratio, double dropped)
+static uint32_t judge_mean(const uint64_t *marks)
 {
-	if (dropped > 1) {
-		return SLOWER_THAN_OVERFLOW;
-	}
-	if (path->outage != 0 && path->outage < CN_MS(1)) {
-		return BRIEF_OUTAGES;
-	}
-	if (path->loss_ppm > 20000 && path->rtt > CN_MS(2) && path->rtt < CN_MS(10)) {
-		return RANDOM_LOSS;
-	}
-	return ratio >= 0.7 ? NARROW_MISS : PATHS;
+	const double mean = exp(log_sum / (double)marks[DRAWN]);
+	const bool is_missed = marks[DRAWN] >= MEAN_PATHS && mean < MEAN_LEAST;
+
+	printf("%srate over Corosync's: geometric mean %.2f, least %.2f\n",
+		is_missed ? "violated: E1: " : "", mean, least_ratio);
+	return is_missed;
 }
 
-static uint32_t judge_harms(const uint64_t *marks)
+/** A reference that delivers nothing gives no ratio, and must not raise the mean. */
+static double ratio_of(double rate, double reference)
 {
-	uint32_t n_exceeded = 0;
+	return reference != 0 ? rate / reference : 1;
+}
 
-	for (enum mark m = PATHS + 1; m < N_MARKS; m++) {
-		const uint64_t ceiling = HARMS_LEAST + marks[PATHS] / harm_every[m];
+/** @return the floods' rate over Corosync's */
+static double play_path(struct cn_path_setup path, bool is_directed, bool verbose, uint64_t *marks,
+	struct cn_check *ret)
+{
+	const uint32_t n_directed = path.foreign_bytes != 0 ? DIRECTED_PLAYS_FOREIGN : 1;
+	const uint32_t n_plays = is_directed ? n_directed : PLAYS_MOST;
+	uint32_t windows = is_directed ? DIRECTED_WINDOWS : WINDOWS_LEAST;
+	double sum_with = 0, sum_reference = 0;
+	uint32_t n = 0;
 
-		printf("%sknown: %s: %lu of %lu paths; ceiling %lu\n",
-			marks[m] > ceiling ? "EXCEEDED: " : "", mark_names[m],
-			(unsigned long)marks[m], (unsigned long)marks[PATHS],
-			(unsigned long)ceiling);
-		n_exceeded += marks[m] > ceiling;
-	}
-	return n_exceeded;
+	do {
+		const uint32_t fixed = n == 0 ? windows / FIXED_SHORTER : windows;
+		const struct cn_path_result with =
+			cn_path_play(&path, true, windows, n == 0 ? ret : NULL);
+		const struct cn_path_result corosync = cn_path_play(&path, false, fixed, NULL);
+
+		sum_with += windows * with.mb_s;
+		sum_reference += windows * corosync.mb_s;
+		if (verbose) {
+			printf("%6u windows: %.2f\n", windows, ratio_of(sum_with, sum_reference));
+			print_result("controlled", &with);
+			print_result("Corosync", &corosync);
+		}
+		marks[SHORT_JUDGED] += n == 0 && corosync.short_p50 < SHORT_COROSYNC;
+		marks[COROSYNC_LOSES_MEMBER] += n == 0 && corosync.lost_member;
+		check_silence(&path, &with, ret);
+		check_members_and_delay(&with, &corosync, ret);
+		path.seed = cn_trace_mix(path.seed, n);
+		windows = is_directed ? windows : CN_MIN(2 * windows, WINDOWS_MOST);
+	} while (sum_with < RATE_LEAST * sum_reference && ret->n == 0 && ++n < n_plays);
+	return ratio_of(sum_with, sum_reference);
 }
 
 static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	const bool is_directed = seed - 1 < CN_ARRAY_LEN(directed);
-	struct cn_path_setup path = is_directed ? directed[seed - 1] : draw(seed);
-	/* To find the cause of a loss takes some 100 round trips, and the allowance has more. */
-	const bool seeks_cause = path.outage != 0 && path.rtt < CN_MS(2);
-	const uint32_t n_directed = path.foreign_bytes != 0 ? DIRECTED_PLAYS_FOREIGN : 1;
-	const uint32_t n_plays = is_directed ? n_directed : PLAYS_MOST;
-	uint32_t windows = is_directed ? DIRECTED_WINDOWS * (seeks_cause ? 4 : 1) : WINDOWS_LEAST;
-	double sum_with = 0, sum_without = 0, sum_dropped = 0;
-	uint32_t n = 0;
-	enum mark harm;
+	const struct cn_path_setup path = is_directed ? directed[seed - 1] : draw(seed);
+	double ratio;
 
-	marks[PATHS]++;
 	if (verbose) {
 		printf("seed %lu: ", (unsigned long)seed);
 		print_path(&path);
 	}
-	do {
-		const struct cn_path_result with =
-			cn_path_play(&path, true, windows, n == 0 ? ret : NULL);
-		const struct cn_path_result without = cn_path_play(&path, false, windows, NULL);
-
-		sum_with += (double)without.time * net_rate(&with);
-		sum_without += (double)without.time * net_rate(&without);
-		sum_dropped += without.dropped;
-		if (verbose) {
-			printf("%6u windows: %.2f", windows, sum_with / sum_without);
-			print_result("with", &with);
-			print_result("without", &without);
-			putchar('\n');
-		}
-		check_silence(&path, &with, ret);
-		path.seed = cn_trace_mix(path.seed, n);
-		windows = is_directed ? windows : CN_MIN(2 * windows, WINDOWS_MOST);
-	} while (sum_with < RATE_LEAST * sum_without && ++n < n_plays);
-	if (sum_with >= RATE_LEAST * sum_without) {
-		return;
+	ratio = play_path(path, is_directed, verbose, marks, ret);
+	if (ratio < RATE_LEAST) {
+		cn_check_fail(
+			ret, "E1", CN_TRACE_NONE, "the floods have %.2f of Corosync's rate", ratio);
 	}
-	harm = is_directed ? PATHS
-			   : known_harm(&path, sum_with / sum_without, sum_dropped / PLAYS_MOST);
-	if (harm == PATHS) {
-		cn_check_fail(ret, "E1", CN_TRACE_NONE, "the floods have %.2f of their rate",
-			sum_with / sum_without);
-	} else {
-		printf("known: seed %lu: %s: %.2f\n", (unsigned long)seed, mark_names[harm],
-			sum_with / sum_without);
-		marks[harm]++;
+	if (!is_directed) {
+		marks[DRAWN]++;
+		log_sum += log(ratio);
+		least_ratio = fmin(least_ratio, ratio);
 	}
 }
 
@@ -297,9 +307,9 @@ int main(int argc, char **argv)
 			.n_seeds = 40,
 			.n_full = 2000,
 			.n_marks = N_MARKS,
-			.n_rare = N_MARKS - 1,
-			.n_optional = N_MARKS - 1,
+			.n_rare = 1,
+			.n_optional = 1,
 			.marks = mark_names,
 			.run = run_seed,
-			.judge_rates = judge_harms});
+			.judge_rates = judge_mean});
 }

@@ -59,7 +59,8 @@ struct cn_conf_totem {
 	int32_t accelerated_window;          /**< -1: not written, the transport decides */
 	uint32_t pacing_mbit;                /**< 0: off */
 	uint32_t miss_count;
-	uint32_t netmtu; /**< bytes; 0: not written, the transport decides */
+	bool has_miss_count; /**< it is written */
+	uint32_t netmtu;     /**< bytes; 0: not written, the transport decides */
 	uint32_t window_frames;
 	uint32_t busy_poll_us;
 	int32_t poll_core; /**< number of a CPU; -1: not pinned */

@@ -224,7 +224,7 @@ struct cn_status {
 
 	uint32_t congestion_window; /**< [frames] */
 	uint32_t congestion_limit;  /**< enum cn_window_limit */
-	uint32_t is_long_path;      /**< congestion control leaves the window fixed */
+	uint32_t unused;            /**< 0; it keeps the offsets of the fields below */
 
 	struct cn_status_fallback fallback[CN_STATUS_LINKS];
 };

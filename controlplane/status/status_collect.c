@@ -84,8 +84,6 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 			(uint32_t)cn_stats_page_value(src->counters, "srp.congestion_window", 0);
 		s->congestion_limit =
 			(uint32_t)cn_stats_page_value(src->counters, "srp.congestion_limit", 0);
-		s->is_long_path =
-			cn_stats_page_value(src->counters, "srp.congestion_long_path", 0) != 0;
 	}
 	if (src->sync_waits_for.n != 0) {
 		s->sync_waits_for = src->sync_waits_for;

@@ -5,36 +5,38 @@
 #include "dataplane/totem/seq.h"
 #include "rings/base/bits.h"
 
+#define SHARE_ALL 65536u
 /** Loss below this share and this count is not worth a reduction. */
-#define SHARE_IGNORED  (CN_LOSS_ALL / 256)
+#define SHARE_IGNORED  (SHARE_ALL / 256)
 #define FRAMES_IGNORED 3u
-/** A period has so many round trips and frames, so that probing loses less than 1 % of them. The
- * holding may be an overflow, and so takes only a quarter of the round trips. */
-#define PERIOD_TRIPS  32u
+/** More loss than this is no background loss: even the smallest window may overflow a buffer. */
+#define SHARE_SEVERE (SHARE_ALL / 8)
+/** A period has so many round trips and frames, so that probing loses less than 1 % of them. */
+#define PERIOD_TRIPS  48u
 #define PERIOD_FRAMES 512u
-/** A trial divides the window by so much. */
-#define TRIAL_DIVISOR 16u
-/** Background loss is forgotten after so many retransmissions, since overflows of our own may have
- * taken its place. */
+/** Background loss is forgotten after so many retransmissions, which may be our own overflows. */
 #define BACKGROUND_FRAMES 16384u
+
+/** How a period has ended. SEVERE is loss at the window's floor, or in a trial SHARE_SEVERE. */
+enum verdict { CLEAN, LOSSY, SEVERE, VERDICT_N };
+enum action { KEEP, GROW, REDUCE, TRY, RESUME, REOPEN };
+
+/** For each state, what follows CLEAN, LOSSY and SEVERE. */
+static const struct transition {
+	enum action action;
+	enum cn_congestion_loss_state next;
+} transitions[][VERDICT_N] = {
+	[CN_LOSS_DEEP] = {{GROW, CN_LOSS_DEEP}, {REDUCE, CN_LOSS_DEEP}, {REDUCE, CN_LOSS_HOLDING}},
+	[CN_LOSS_HOLDING] = {{KEEP, CN_LOSS_DEEP}, {TRY, CN_LOSS_TRIAL}, {TRY, CN_LOSS_TRIAL}},
+	[CN_LOSS_TRIAL] = {{RESUME, CN_LOSS_SHALLOW}, {REOPEN, CN_LOSS_DEEP},
+		{KEEP, CN_LOSS_TRIAL}},
+	[CN_LOSS_SHALLOW] = {{GROW, CN_LOSS_SHALLOW}, {REDUCE, CN_LOSS_SHALLOW},
+		{TRY, CN_LOSS_TRIAL}},
+};
 
 void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uint32_t stable)
 {
 	*l = (struct cn_congestion_loss){.window = ceiling, .ceiling = ceiling, .from = stable};
-}
-
-/** The holding is short, so its share varies more by chance. */
-static uint32_t share_tolerated(const struct cn_congestion_loss *l)
-{
-	return (2 * l->background + SHARE_IGNORED) * (l->state == CN_LOSS_HOLDING ? 2 : 1);
-}
-
-static uint32_t period_length(const struct cn_congestion_loss *l)
-{
-	const uint32_t trips = l->state == CN_LOSS_HOLDING ? PERIOD_TRIPS / 4 : PERIOD_TRIPS;
-	const uint32_t flight = CN_MIN(l->peak, l->window);
-
-	return CN_MAX(trips * flight, PERIOD_FRAMES);
 }
 
 static void begin_period(struct cn_congestion_loss *l, uint32_t from)
@@ -57,77 +59,78 @@ static void grow(struct cn_congestion_loss *l, uint32_t share)
 	}
 }
 
-static void reduce(struct cn_congestion_loss *l, uint32_t least)
+/** @param share of the period's frames that were lost. @return true for a reduction */
+static bool end_period(struct cn_congestion_loss *l, bool is_lossy, uint32_t floor, uint32_t share)
 {
 	/* The pipe is an estimate, so a window just above it counts as the same. */
-	if (l->window <= least + least / 4) {
-		l->state = l->state == CN_LOSS_DEEP ? CN_LOSS_HOLDING : CN_LOSS_TRIAL;
-	}
-	l->window = CN_MAX(CN_MIN(l->window, l->peak) * 2 / 3, CN_MIN(least, l->window));
-}
+	const bool is_severe =
+		l->state == CN_LOSS_TRIAL ? share > SHARE_SEVERE : l->window <= floor + floor / 4;
+	const struct transition to =
+		transitions[l->state][is_lossy ? (is_severe ? SEVERE : LOSSY) : CLEAN];
 
-/** Ends a period of CN_LOSS_HOLDING or CN_LOSS_TRIAL. */
-static void find_cause(struct cn_congestion_loss *l, uint32_t share)
-{
-	const bool is_lossy = share > share_tolerated(l);
-
-	if (l->state == CN_LOSS_HOLDING && !is_lossy) {
-		l->state = CN_LOSS_DEEP;
-	} else if (l->state == CN_LOSS_HOLDING) {
-		l->state = CN_LOSS_TRIAL;
-		l->window = CN_MAX(l->window / TRIAL_DIVISOR, CN_LOSS_WINDOW_MIN);
-	} else if (!is_lossy) {
-		l->state = CN_LOSS_SHALLOW;
-		l->floor = l->window;
-		l->window = CN_MIN(l->window * TRIAL_DIVISOR / 2, l->ceiling);
-	} else {
-		l->state = CN_LOSS_DEEP;
+	switch (to.action) {
+	case KEEP:
+		break;
+	case GROW:
+		grow(l, share);
+		break;
+	case REDUCE:
+		l->window = CN_MAX(CN_MIN(l->window, l->peak) * 2 / 3, CN_MIN(floor, l->window));
+		break;
+	case TRY:
+		l->before_trial = l->window;
+		l->window = floor;
+		break;
+	case RESUME:
+		l->window = CN_MAX(l->before_trial / 2, floor);
+		break;
+	case REOPEN:
 		l->window = l->ceiling;
 		l->background = share;
 		l->age = 0;
+		break;
 	}
+	l->state = to.next;
+	return to.action == REDUCE;
 }
 
 bool cn_congestion_loss_update(
 	struct cn_congestion_loss *l, uint32_t flight, uint32_t pipe, uint32_t stable, uint32_t seq)
 {
-	const bool seeks_cause = l->state == CN_LOSS_HOLDING || l->state == CN_LOSS_TRIAL;
-	const uint32_t least =
-		l->state == CN_LOSS_DEEP ? CN_MAX(pipe, CN_LOSS_WINDOW_MIN) : l->floor;
+	const bool is_holding = l->state == CN_LOSS_HOLDING;
+	const bool seeks_cause = is_holding || l->state == CN_LOSS_TRIAL;
+	const uint32_t floor = CN_MAX(l->state == CN_LOSS_DEEP ? pipe : 0, CN_CONGESTION_VISIT);
 	const uint32_t frames = stable - l->from;
+	/* The holding may be an overflow, so it is short, and its share varies more by chance. */
+	const uint32_t trips = is_holding ? PERIOD_TRIPS / 4 : PERIOD_TRIPS;
+	const uint32_t share_tolerated = (2 * l->background + SHARE_IGNORED) * (is_holding ? 2 : 1);
 	uint32_t length, share, tolerated;
+	bool is_reduced = false;
 
 	/* The repair of frames from before the period says nothing about its window. */
-	if (l->peak == 0) {
-		l->retransmits = 0;
-	}
+	l->retransmits = l->peak != 0 ? l->retransmits : 0;
 	if (cn_seq_lte(stable, l->from)) {
 		return false;
 	}
 	l->peak = CN_MAX(l->peak, flight);
 	/* The pipe counts lost frames too, and would grow with them. */
 	if (l->state == CN_LOSS_DEEP && l->retransmits == 0) {
-		l->window = CN_MAX(l->window, least);
+		l->window = CN_MAX(l->window, floor);
 	}
-	length = period_length(l);
-	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * CN_LOSS_ALL / frames);
-	tolerated = (uint32_t)((uint64_t)length * share_tolerated(l) / CN_LOSS_ALL);
+	length = CN_MAX(trips * CN_MIN(l->peak, l->window), PERIOD_FRAMES);
+	share = (uint32_t)((uint64_t)CN_MIN(l->retransmits, frames) * SHARE_ALL / frames);
+	tolerated = (uint32_t)((uint64_t)length * share_tolerated / SHARE_ALL);
 	if (seeks_cause) {
-		/* A small window costs rate, and more frames cannot undo too much loss. A quarter
-		 * of the period is then enough to estimate the share. */
+		/* A small window costs rate, so evident loss ends its period after a quarter. */
 		if (frames >= (l->retransmits > tolerated ? length / 4 : length)) {
-			find_cause(l, share);
+			end_period(l, share > share_tolerated, floor, share);
 			begin_period(l, seq);
 		}
 	} else if (l->peak == 0) {
 		begin_period(l, stable);
-	} else if (frames >= length) {
-		grow(l, share);
-		begin_period(l, stable);
-	} else if (l->retransmits > FRAMES_IGNORED + tolerated) {
-		reduce(l, least);
-		begin_period(l, seq);
-		return true;
+	} else if (frames >= length || l->retransmits > FRAMES_IGNORED + tolerated) {
+		is_reduced = end_period(l, frames < length, floor, share);
+		begin_period(l, frames < length ? seq : stable);
 	}
-	return false;
+	return is_reduced;
 }

@@ -22,6 +22,8 @@
 #define ROTATE_AFTER_FAILURE 4u
 /** How often a holder looks for a free frame when the pool is empty. */
 #define POOL_RETRY CN_MS(1)
+/** In a ring that is not shared, the waiting messages are marked again after this time. */
+#define MARK_AGE_MOST CN_MS(250)
 
 static bool may_send(const struct cn_totem *t)
 {
@@ -212,9 +214,10 @@ static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 	}
 	/* If round trips outlast the lease, only marked messages are sent, and a new short message
 	 * would wait for a bulk sender's whole queue. So the waiting messages are marked again
-	 * whenever the window is full. That idles the path for a base round trip, which a long path
-	 * cannot afford. */
-	if (!leased && t->congestion.is_shared && n != 0 && room(t) == 0) {
+	 * when the window is full. That idles the path for a base round trip, so only a shared ring
+	 * does it each time. */
+	if (!leased && n != 0 && room(t) == 0 &&
+		(t->congestion.is_shared || now - p->marked_at > MARK_AGE_MOST)) {
 		p->marked_at = 0;
 	}
 	return n;

@@ -36,8 +36,8 @@ bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok);
 uint32_t cn_retransmit_answer(struct cn_totem *t, struct cn_token *tok, uint32_t allowed);
 
 /**
- * Adds what we miss to the token, once it has been missing for conf.miss_count visits. Where frames
- * may follow the token, only those that our last token had counted.
+ * Adds what we miss to the token, once it has been missing for cn_congestion_miss_count() visits.
+ * Where frames may follow the token, only those that our last token had counted.
  *
  * @param tok its list is added to, up to CN_WIRE_RTR_MAX entries
  * @return nothing

@@ -112,6 +112,18 @@ static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 		cn_ns_min(t->ring->retransmit_at, now + t->stay_ns / STAY_ROTATIONS);
 }
 
+/** Frames that flow control allows this visit. Beside a flood, a short queue's part of the window
+ * is a few frames. Retransmissions could use those up at every visit, and starve that queue. */
+static uint32_t flow_allowance(const struct cn_ring *r, const struct cn_token *tok)
+{
+	const uint32_t part = cn_flow_allowed(&r->limits, tok->fcc, tok->backlog, r->cbl, r->pbl);
+
+	if (part > tok->n_rtr || (r->limits.features & CN_FEATURE_CONGESTION) == 0) {
+		return part;
+	}
+	return CN_MIN(part + tok->n_rtr, cn_flow_allowed(&r->limits, tok->fcc, 0, 0, 0));
+}
+
 /** An accepted token whose numbers are sane: the protocol's steps up to passing it on. */
 static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_ns now)
 {
@@ -131,7 +143,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	/* 2. Within the windows, retransmit for others; request what we lack. */
 	cn_fcc_repair(t, tok, now);
 	r->cbl = cn_send_backlog(t);
-	allowed = cn_flow_allowed(&r->limits, tok->fcc, tok->backlog, r->cbl, r->pbl);
+	allowed = flow_allowance(r, tok);
 	allowed = cn_congestion_visit(t, tok, v->rotation, allowed);
 	v->retrans = cn_retransmit_answer(t, tok, CN_MAX(allowed, CN_FCC_RETRANSMIT_MIN));
 	if (r->aru != tok->seq) {

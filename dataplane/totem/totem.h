@@ -46,6 +46,7 @@ struct cn_totem_conf {
 	uint32_t burst; /**< frames that a parked token's holder sends at a time; 0: max_messages */
 	uint32_t pacing_mbit;     /**< rate that the caller paces frames to; 0: none */
 	uint32_t miss_count;      /**< visits at which a frame is missing before it is requested */
+	bool miss_count_adapts;   /**< it is not configured, so congestion control may lower it */
 	uint32_t seqno_unchanged; /**< idle rotations before the token is held */
 	uint32_t fail_recv;       /**< rotations with our aru unmoved before we give up */
 	uint32_t hole_rotations;  /**< rotations with a request unanswered before we give up */

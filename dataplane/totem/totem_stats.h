@@ -57,7 +57,7 @@
 	X(mcast_interleaved, "frames of short messages that passed a half-sent message")         \
 	X(congestion_window, "frames that may be in flight; 0: no congestion control")           \
 	X(congestion_limit, "its limit: 1 flow control, 2 demand, 3 delay, 4 loss, 5 sharing")   \
-	X(congestion_long_path, "1: the path is long, so that window is fixed")                  \
+	X(congestion_long_path, "always 0: that window adapts on every path")                    \
 	X(congestion_events, "times that loss called for a smaller congestion window")           \
 	X(safe_offers_accepted, "offered SAFE messages that this node numbered")                 \
 	X(acks_to_all, "acknowledgements of SAFE frames that this node sent to all members")

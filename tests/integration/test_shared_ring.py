@@ -56,23 +56,6 @@ def shallow_buffers(args):
         return f"{dropped:.2f} % dropped; {hot_ring.end(run)}"
 
 
-def long_path(args):
-    """On a link so slow that one frame takes milliseconds, the window is fixed, and the status says
-    so. Once the link is fast again, the flood finds that out."""
-    def says(is_long):
-        return (json.loads(hot_ring.status(run, 1, "--json"))["long_path"] is is_long
-                and ("frames; fixed, because" in hot_ring.status(run, 1)) == is_long)
-
-    with vsrun.Run(args.build, 2, {"window_size": 50}, seed=args.seed) as run:
-        run.up()
-        run.wait()
-        with shaping.shaped(run.cluster, shaping.Shape(shaping.Place.HOSTS, 2, 8192)):
-            run.client(1, *FLOOD)
-            vsrun.wait_for(lambda: says(True), 60, lambda: hot_ring.status(run, 1))
-        vsrun.wait_for(lambda: says(False), 60, lambda: hot_ring.status(run, 1))
-        return hot_ring.end(run)
-
-
 def delivery_order(run, n_long, then):
     program = os.path.join(os.path.dirname(os.path.abspath(__file__)), "long_then_short.py")
     return run.cluster.run(1, [sys.executable, program, str(n_long), then]).stdout.strip()
@@ -110,5 +93,5 @@ def turned_off(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
-                [("shallow buffers", shallow_buffers), ("long path", long_path),
-                 ("ordered by a call", ordered_by_a_call), ("turned off", turned_off)])
+                [("shallow buffers", shallow_buffers), ("ordered by a call", ordered_by_a_call),
+                 ("turned off", turned_off)])

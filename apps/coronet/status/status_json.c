@@ -167,7 +167,7 @@ static void add_window(json_t *doc, const struct cn_status *s)
 	cn_json_set_string(doc, "window_bound", bounds[s->window_bound]);
 	set_optional(doc, "congestion_window", s->congestion_window != 0, s->congestion_window);
 	cn_json_set_string(doc, "congestion_limit", limits[s->congestion_limit]);
-	set_flag(doc, "long_path", s->is_long_path != 0);
+	set_flag(doc, "long_path", false);
 	json_object_set_new(doc, "receive_buffer", json_sprintf("%u frames", s->rx_capacity));
 	cn_json_set_number(doc, "receive_buffer_frames", s->rx_capacity);
 }

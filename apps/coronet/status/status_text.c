@@ -67,12 +67,7 @@ static void print_congestion(const struct cn_status *s, FILE *out)
 		[CN_WINDOW_SHARING] = "other clients' short messages",
 	};
 
-	if (s->is_long_path) {
-		(void)fprintf(out,
-			"congestion window: %u frames; fixed, because the path is long or another "
-			"flow fills it\n",
-			s->congestion_window);
-	} else if (s->congestion_limit != CN_WINDOW_UNCONTROLLED) {
+	if (s->congestion_limit != CN_WINDOW_UNCONTROLLED) {
 		(void)fprintf(out, "congestion window: %u frames; limited by %s\n",
 			s->congestion_window, limits[s->congestion_limit]);
 	}

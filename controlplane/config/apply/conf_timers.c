@@ -221,5 +221,6 @@ void cn_conf_timers_apply(struct cn_conf_job *j, size_t n_nodes)
 	}
 	consensus(j);
 	windows(j);
+	j->c->totem.has_miss_count = cn_conf_job_written(j, "totem.miss_count_const");
 	pings(j);
 }

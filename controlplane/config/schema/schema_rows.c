@@ -209,7 +209,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"back, for switches whose buffers a burst overflows. Set it a little below "
 			"the slowest port of any node. Turns `accelerated_window` off."},
 	{"totem.miss_count_const", U32, RUNTIME, .deflt = "5", CONF(totem.miss_count), FLAGS(ZERO),
-		.help = "Visits of the token before a missing packet is requested."},
+		.help = "Visits of the token before a missing packet is requested. If this key is "
+			"not written, congestion control uses 2 where a hop takes over 0.25 ms."},
 	{"totem.netmtu", U32, RESTART, .unit = "bytes", .min = 100, .max = UINT32_MAX,
 		.deflt_doc = "the MTU of the interface, headers included; except for `rdma` at "
 			     "most 1500",

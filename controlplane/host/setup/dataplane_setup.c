@@ -312,6 +312,7 @@ static void fill_totem(struct cn_planes *p)
 		.burst = burst_of(p),
 		.pacing_mbit = p->conf->totem.pacing_mbit,
 		.miss_count = t->miss_count,
+		.miss_count_adapts = !t->has_miss_count,
 		.seqno_unchanged = t->seqno_unchanged_rotations,
 		.fail_recv = t->fail_recv_rotations,
 		.hole_rotations = HOLE_ROTATIONS,

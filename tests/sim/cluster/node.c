@@ -421,6 +421,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->burst = o->burst;
 	ret->pacing_mbit = o->pacing_mbit;
 	ret->miss_count = o->miss_count;
+	ret->miss_count_adapts = o->miss_count == 5; /* the default */
 	ret->hole_rotations = o->hole_rotations;
 	ret->mcast_max = o->mtu[n->idx];
 }

@@ -75,8 +75,10 @@ static struct cn_sim *open_sim(const struct cn_sharing_setup *setup, enum cn_sha
 	o.net_switch = setup->links;
 	o.net_switch.no_multicast = true;
 	o.release_070 = window != CN_SHARING_CONTROLLED;
-	o.window_size = window == CN_SHARING_BY_HAND ? 36 : 0;
-	o.max_messages = window == CN_SHARING_BY_HAND ? 12 : 0;
+	if (window >= CN_SHARING_BY_HAND) {
+		o.window_size = window == CN_SHARING_BY_HAND ? 36 : 50;
+		o.max_messages = window == CN_SHARING_BY_HAND ? 12 : 17;
+	}
 	return cn_sim_open(&o);
 }
 

@@ -7,7 +7,8 @@
  * J1  A short message takes at most twice as long as with the small window, and the flood keeps
  *     0.9 of its rate.
  * J2  The switch drops at most 1 % of the datagrams, and no new ring forms.
- * J3  Random loss, a long path or a stalling member leaves a flood 0.8 of its uncontrolled rate.
+ * J3  Delay or a stalling member leaves a flood 0.8 of its uncontrolled rate. Random loss leaves it
+ *     1.5 times the rate that it has with Corosync's window.
  * J4  In a hot ring a short message takes half as long as with the small window. Floods alone keep
  *     their long bursts, and 0.95 of their uncontrolled rate.
  *     A lone flood lends the token to nine in ten short messages, instead of rotating it.
@@ -76,6 +77,11 @@ static void as_uncontrolled(const struct cn_sharing_setup *setup, struct cn_shar
 		(setup->hot ? 0.95 : 0.8) * played(setup, CN_SHARING_UNCONTROLLED)->mb_s);
 }
 
+static void above_corosync(const struct cn_sharing_setup *setup, struct cn_sharing_result *r)
+{
+	expect_rate(r, "J3", 1.5 * played(setup, CN_SHARING_COROSYNC)->mb_s);
+}
+
 static void passes(const struct cn_sharing_setup *setup, struct cn_sharing_result *r)
 {
 	const double link_mb_s = setup->links.sender_mbit / 8.0 / (setup->n_nodes - 1);
@@ -100,10 +106,10 @@ static const struct play {
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 5000, GBIT(100), .hot = true}},
 	{as_uncontrolled, {2, CN_FLOOD_OWN, 8000, GBIT(1), .rtt = CN_MS(20)}},
 	{as_uncontrolled, {2, CN_FLOOD_ALL, 8000, GBIT(1), .rtt = CN_MS(20)}},
-	{as_uncontrolled, {3, CN_FLOOD_OWN, 8000, GBIT(1), .rtt = CN_MS(2), .loss_ppm = 10000}},
+	{above_corosync, {3, CN_FLOOD_OWN, 8000, GBIT(1), .rtt = CN_MS(2), .loss_ppm = 10000}},
 	{passes, {3, CN_FLOOD_OWN, 3000, SLOW_HOSTS, .n_short = 1, .flood_len = 1000000}},
 	{passes, {2, CN_FLOOD_OWN, 300, SLOW_HOSTS, .n_short = 1500, .flood_len = 30000}},
-	{as_uncontrolled, {2, CN_FLOOD_OWN, 16000, LINKS(50000, 1000, 64 * KIB), .rtt = CN_MS(1)}},
+	{as_uncontrolled, {2, CN_FLOOD_OWN, 32000, LINKS(50000, 1000, 64 * KIB), .rtt = CN_MS(1)}},
 	{as_uncontrolled, {3, CN_FLOOD_ALL, 160000, LINKS(10000, 1000, 128 * KIB), .rtt = CN_MS(1),
 				  .n_short = 1}},
 	{as_uncontrolled, {3, CN_FLOOD_OWN, 40000, SLOW_PORTS, .rtt = CN_MS(3)}},

@@ -323,6 +323,27 @@ static int apply_on(const struct cn_conf_env *e, const char *text, struct cn_con
 	return cn_conf_apply(t, e, d, c);
 }
 
+static void cn_conf_apply__miss_count_const__the_default_differs_from_a_written_5(void **state)
+{
+	const char *const texts[] = {TOTEM(UDPU) ONE, TOTEM(UDPU "miss_count_const: 5\n") ONE};
+	struct cn_conf_env e;
+
+	(void)state;
+	cn_fake_host(&e);
+	for (size_t i = 0; i < CN_ARRAY_LEN(texts); i++) {
+		struct cn_conf_tree t;
+		struct cn_conf_diags d = {0};
+		struct cn_conf conf;
+
+		assert_int_equal(apply_on(&e, texts[i], &t, &d, &conf), 0);
+		assert_int_equal(conf.totem.miss_count, 5);
+		assert_int_equal(conf.totem.has_miss_count, i == 1);
+		cn_conf_fini(&conf);
+		cn_conf_tree_fini(&t);
+		cn_conf_diag_fini(&d);
+	}
+}
+
 static void cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter(void **state)
 {
 	static const struct {
@@ -686,6 +707,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(cn_conf_apply__case__values_or_error_at_its_line),
+		cmocka_unit_test(
+			cn_conf_apply__miss_count_const__the_default_differs_from_a_written_5),
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
 		cmocka_unit_test(cn_conf_apply__patience_of_32_nodes__as_long_as_corosyncs),

@@ -12,12 +12,12 @@ cluster_lib = static_library('cluster', 'cluster.c',
 dep_cluster = declare_dependency(link_with: cluster_lib, dependencies: [dep_unit, dep_totem])
 
 foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install',
-  'token', 'token_rest', 'totem', 'window']
+  'token_rest', 'totem', 'window']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: dep_cluster), suite: 'unit')
 endforeach
 
-foreach name : ['congestion', 'pack', 'park']
+foreach name : ['congestion', 'pack', 'park', 'token']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c', '../../sim/mutants.c',
     dependencies: dep_cluster), suite: 'unit')
 endforeach

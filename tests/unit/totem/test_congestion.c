@@ -15,77 +15,83 @@ static void congestion__answers_within_a_step__the_window_opens(void **state)
 	assert_ring_works();
 }
 
-/** Rounds that find the path empty, after one behind a flood on a LAN. */
-static void measure_base(uint32_t n_rounds, cn_ns rtt)
+static void congestion__late_answers__it_takes_two_to_raise_the_base(void **state)
 {
-	cn_congestion_round(node(HOLDER)->t, 17, CN_US(100), false);
-	while (n_rounds-- != 0) {
-		cn_congestion_round(node(HOLDER)->t, 1, rtt, false);
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	cn_congestion_round(t, 17, CN_US(100), false);
+	cn_congestion_round(t, 1, CN_MS(20), false);
+	assert_in_range(t->congestion.round_base, 1, CN_US(100));
+	cn_congestion_round(t, 1, CN_MS(10), false);
+	assert_int_equal(t->congestion.round_base, CN_MS(10));
+	assert_in_range(t->congestion.base_hop, CN_MS(5), CN_MS(6));
+}
+
+static void congestion__slow_hops__only_the_default_miss_count_falls(void **state)
+{
+	struct cn_totem *t;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	t->conf.miss_count_adapts = true;
+	cn_congestion_round(t, 17, CN_US(100), false);
+	assert_int_equal(cn_congestion_miss_count(t), 5);
+	cn_congestion_round(t, 1, CN_MS(10), false);
+	cn_congestion_round(t, 1, CN_MS(10), false);
+	assert_int_equal(cn_congestion_miss_count(t), 2);
+	t->conf.miss_count_adapts = false;
+	assert_int_equal(cn_congestion_miss_count(t), 5);
+}
+
+/** Sends windows of which one frame in `every` is lost (0: none), until the state changes. */
+static void until_next_state(struct cn_congestion_loss *l, uint32_t *seq, uint32_t every)
+{
+	const enum cn_congestion_loss_state from = l->state;
+
+	for (uint32_t n = 0; l->state == from && n < 4000; n++) {
+		*seq += 10;
+		l->retransmits +=
+			every != 0 && n % (every / 10 + 1) == 0 ? 10 / CN_MIN(every, 10u) : 0;
+		(void)cn_congestion_loss_update(l, l->window, 200, *seq, *seq);
 	}
 }
 
-static void congestion__late_answers__only_many_or_for_long_make_a_long_path(void **state)
+static void congestion__loss_at_the_pipe__its_cause_decides_the_window(void **state)
 {
 	static const struct {
-		uint32_t n_rounds, rtt_ms;
-		bool is_long;
-	} cases[] = {{7, 10, false}, {8, 10, true}, {1, 500, false}, {2, 45, false}, {2, 55, true}};
+		uint32_t holding_every, trial_every;
+		enum cn_congestion_loss_state state;
+		uint32_t window;
+	} cases[] = {
+		{0, 0, CN_LOSS_DEEP, 200},     /* an outage */
+		{20, 0, CN_LOSS_SHALLOW, 100}, /* a small buffer */
+		{20, 20, CN_LOSS_DEEP, 512},   /* a bad cable */
+		{20, 2, CN_LOSS_TRIAL, 17},    /* a buffer below the smallest window */
+	};
 
 	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
 	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
-		measure_base(cases[i].n_rounds, CN_MS(cases[i].rtt_ms));
-		assert_int_equal(stats(HOLDER)->congestion_long_path, cases[i].is_long);
-	}
-}
+		struct cn_congestion_loss l;
+		uint32_t seq = 0;
 
-static void congestion__late_answers_that_vary__make_no_long_path(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	for (uint32_t i = 0; i < 64; i++) {
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(4 + i % 3 * 4), false);
-		assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	}
-}
+		cn_congestion_loss_init(&l, 512, seq);
+		until_next_state(&l, &seq, 20);
+		assert_int_equal(l.state, CN_LOSS_HOLDING);
+		until_next_state(&l, &seq, cases[i].holding_every);
+		if (l.state == CN_LOSS_TRIAL) {
+			const uint32_t began = seq;
 
-static void congestion__a_long_path_ends__the_window_starts_small(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	measure_base(8, CN_MS(10));
-	assert_int_equal(stats(HOLDER)->congestion_window, node(HOLDER)->ring->limits.window_size);
-	cn_congestion_round(node(HOLDER)->t, 1, CN_US(100), false);
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	assert_int_equal(stats(HOLDER)->congestion_window, 17);
-}
-
-static void congestion__a_flood_finds_its_path_long__the_window_doubles(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	node(HOLDER)->ring->cbl = 1000;
-	cn_congestion_round(node(HOLDER)->t, 2, CN_US(100), false);
-	for (uint32_t i = 0; i < 8; i++) {
-		assert_int_equal(stats(HOLDER)->congestion_window, 17);
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(10), false);
+			until_next_state(&l, &seq, cases[i].trial_every);
+			/* Evident loss ends the trial long before its 48 round trips. */
+			assert_true(l.state != CN_LOSS_DEEP || seq - began < 24 * 17);
+		}
+		assert_int_equal(l.state, cases[i].state);
+		assert_int_equal(l.window, cases[i].window);
 	}
-	assert_int_equal(stats(HOLDER)->congestion_window, 34);
-}
-
-static void congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed(void **state)
-{
-	(void)state;
-	open_announcing(CN_FEATURE_CONGESTION);
-	measure_base(8, CN_MS(4));
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
-	node(HOLDER)->t->congestion.loss.retransmits = node(HOLDER)->ring->limits.window_size;
-	cn_congestion_round(node(HOLDER)->t, 100, CN_MS(4), false);
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 0);
-	for (uint32_t i = 0; i < 8; i++) {
-		cn_congestion_round(node(HOLDER)->t, 1, CN_MS(20), false);
-	}
-	assert_int_equal(stats(HOLDER)->congestion_long_path, 1);
 }
 
 static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **state)
@@ -103,11 +109,10 @@ static void congestion__the_token_is_full_of_requests__a_visit_is_short(void **s
 	}
 	tok.seq = t->ring->sent_seq;
 	tok.n_rtr = CN_WIRE_RTR_MAX;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 200);
-	t->congestion.loss.window = 150;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 51);
+	t->ring->cbl = 1000;
+	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 17);
 	tok.n_rtr = 0;
-	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 150);
+	assert_int_equal(cn_congestion_visit(t, &tok, CN_US(150), 200), 200);
 }
 
 static void rotate(struct cn_totem *t, uint32_t flight, cn_ns rtt)
@@ -135,6 +140,62 @@ static void congestion__a_member_stalls_as_floods_start__the_growth_stays_bounde
 	assert_int_equal(stats(HOLDER)->congestion_window, 128);
 }
 
+/** A ring with the largest window, whose empty rotation takes 30 ms. */
+static struct cn_totem *open_far(void)
+{
+	struct cn_totem *t;
+
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	t->ring->limits.window_size = 512;
+	cn_congestion_start(t);
+	rotate(t, 1, CN_MS(30));
+	rotate(t, 1, CN_MS(30));
+	return t;
+}
+
+static void congestion__a_rotation_takes_three_bases__the_window_grows(void **state)
+{
+	struct cn_totem *t = open_far();
+
+	(void)state;
+	rotate(t, 60, CN_MS(90));
+	rotate(t, 60, CN_MS(90));
+	assert_in_range(stats(HOLDER)->congestion_window, 79, 80);
+}
+
+static void congestion__two_sites__a_round_has_the_base_of_a_rotation(void **state)
+{
+	struct cn_totem *t = open_far();
+
+	(void)state;
+	cn_congestion_round(t, 100, CN_MS(100), false);
+	assert_in_range(stats(HOLDER)->congestion_window, 119, 120);
+}
+
+static void congestion__a_round_times_out__the_next_has_its_full_rate(void **state)
+{
+	struct cn_totem *t = open_far();
+
+	(void)state;
+	cn_congestion_round(t, 17, CN_SEC(2), true);
+	cn_congestion_round(t, 100, CN_MS(100), false);
+	assert_in_range(stats(HOLDER)->congestion_window, 119, 120);
+}
+
+static void congestion__a_visit_takes_seconds__the_window_falls_below_corosyncs(void **state)
+{
+	struct cn_totem *t = open_far();
+
+	(void)state;
+	for (uint32_t i = 0; i < 32; i++) {
+		const uint32_t flight = (uint32_t)stats(HOLDER)->congestion_window;
+
+		cn_congestion_round(t, flight, CN_MS(30) + flight * CN_MS(80), false);
+	}
+	assert_in_range(stats(HOLDER)->congestion_window, 4, 5);
+}
+
 static void congestion__a_member_announces_a_window__it_limits_one_visit(void **state)
 {
 	struct cn_totem *t;
@@ -142,9 +203,16 @@ static void congestion__a_member_announces_a_window__it_limits_one_visit(void **
 	(void)state;
 	open_announcing(CN_FEATURE_CONGESTION);
 	t = node(HOLDER)->t;
-	cn_congestion_hear(&t->congestion, 4u << CN_ANNOUNCED_WINDOW_SHIFT);
-	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 4);
-	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 10), 10);
+	t->ring->limits.window_size = 512;
+	cn_congestion_start(t);
+	t->congestion.delay_window = 512;
+	cn_congestion_hear(&t->congestion, 30u << CN_ANNOUNCED_WINDOW_SHIFT);
+	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 30);
+	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 100);
+	/* Release 0.9.0 announces less than Corosync's visit, and sets the lower bits. */
+	cn_congestion_hear(&t->congestion, (5u << CN_ANNOUNCED_WINDOW_SHIFT) - 1);
+	t->ring->cbl = 1000;
+	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 17);
 }
 
 /* With the name of a mutant and of a test, it runs that test with that fault. */
@@ -152,14 +220,16 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(congestion__answers_within_a_step__the_window_opens),
-		TEST(congestion__late_answers__only_many_or_for_long_make_a_long_path),
-		TEST(congestion__late_answers_that_vary__make_no_long_path),
-		TEST(congestion__a_flood_finds_its_path_long__the_window_doubles),
-		TEST(congestion__a_long_path_ends__the_window_starts_small),
+		TEST(congestion__late_answers__it_takes_two_to_raise_the_base),
+		TEST(congestion__slow_hops__only_the_default_miss_count_falls),
+		cmocka_unit_test(congestion__loss_at_the_pipe__its_cause_decides_the_window),
+		TEST(congestion__a_rotation_takes_three_bases__the_window_grows),
+		TEST(congestion__two_sites__a_round_has_the_base_of_a_rotation),
+		TEST(congestion__a_round_times_out__the_next_has_its_full_rate),
+		TEST(congestion__a_visit_takes_seconds__the_window_falls_below_corosyncs),
 		TEST(congestion__a_member_announces_a_window__it_limits_one_visit),
 		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
 		TEST(congestion__a_member_stalls_as_floods_start__the_growth_stays_bounded),
-		TEST(congestion__an_overflowed_path_becomes_very_long__the_window_is_fixed),
 	};
 
 	if (argc == 3) {

@@ -3,6 +3,7 @@
  * The token's visit: transcripts of Corosync's own rings repeated number by number, then requests,
  * tokens that lie, and flow control. What happens between visits is test_token_rest.c's.
  */
+#include "tests/sim/mutants.h"
 #include "tests/unit/totem/token_bed.h"
 
 /* Transcripts. */
@@ -550,7 +551,8 @@ static void totem_slow__synchronisation_runs__not_slowed(void **state)
 	assert_string_equal(give(1, tok(0, 3, 0, 0)), "M 1 0 1455\nT 2 1/4/1/0/1/1/0\n");
 }
 
-int main(void)
+/* With the name of a mutant and of a test, it runs that test with that fault. */
+int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(token__alone__corosyncs_transcript),
@@ -581,5 +583,11 @@ int main(void)
 		TEST(totem_slow__synchronisation_runs__not_slowed),
 	};
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What can slow a ring without being its own congestion. Each lasts for a block."""
 
-import json
 import subprocess
 import sys
 import threading
@@ -12,6 +11,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 import netns
 from cpg_load import finish
 from section import Void
+from shaping import detoured
 
 TCP_SINK = """import socket
 listener = socket.create_server(("", 5001))
@@ -50,17 +50,7 @@ def delayed(cluster: netns.Cluster, program: str, round_trip_ms: int) -> Iterato
         for host in cluster.nodes:
             stack.enter_context(running(cluster, host, "delay-line",
                                         [program, "delay", str(round_trip_ms * 500)]))
-            link, = json.loads(cluster.run(host, "ip -json link show eth0".split()).stdout)
-            cluster.run(host, ["sh", "-ec", f"""
-                ip link set delay address {link["address"]} txqueuelen 10000 up
-                echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter
-                for group in $(ip -4 maddr show dev eth0 | grep -o '239[.0-9]*'); do
-                    ip addr add $group/32 dev delay autojoin
-                done
-                tc qdisc add dev eth0 ingress
-                tc filter add dev eth0 ingress protocol ip u32 match u32 0 0 \
-                    action mirred egress redirect dev delay"""])
-            stack.callback(cluster.run, host, "tc qdisc del dev eth0 ingress".split())
+            stack.enter_context(detoured(cluster, host))
         yield
 
 

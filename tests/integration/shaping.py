@@ -83,3 +83,23 @@ def shaped(cluster: netns.Cluster, shape: Shape, *nodeids: int) -> Iterator[Queu
                       "limit", f"{shape.buffer_kb}kb")
             stack.callback(queues.tc, node, "del")
         yield queues
+
+
+@contextmanager
+def detoured(cluster: netns.Cluster, nodeid: int) -> Iterator[None]:
+    """The IPv4 packets that a node receives pass its tap device `delay`, which a running
+    perf/compare/delay_line.c has made."""
+    link, = json.loads(cluster.run(nodeid, "ip -json link show eth0".split()).stdout)
+    cluster.run(nodeid, ["sh", "-ec", f"""
+        ip link set delay address {link["address"]} txqueuelen 10000 up
+        echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter
+        for group in $(ip -4 maddr show dev eth0 | grep -o '239[.0-9]*'); do
+            ip addr add $group/32 dev delay autojoin
+        done
+        tc qdisc add dev eth0 ingress
+        tc filter add dev eth0 ingress protocol ip u32 match u32 0 0 \
+            action mirred egress redirect dev delay"""])
+    try:
+        yield
+    finally:
+        cluster.run(nodeid, "tc qdisc del dev eth0 ingress".split())

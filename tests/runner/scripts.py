@@ -25,6 +25,7 @@ OTHER_SUITE = {
     "integration/test_memory.py": "system",
     "integration/test_slow_reader.py": "hostile",
     "integration/test_shared_ring.py": "faults",
+    "integration/test_slow_paths.py": "faults",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
     "integration/replicas/test_replica_room.py": "large",

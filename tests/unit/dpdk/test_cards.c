@@ -91,7 +91,7 @@ static void open__jumbo_frames__longest_packet_passes(void **state)
 }
 
 /** As gve does. */
-static void open__driver_counts_no_crc__its_whole_mtu_is_taken(void **state)
+static void open__driver_counts_no_crc__a_longer_mtu_is_refused(void **state)
 {
 	struct fixture *x = *state;
 
@@ -100,6 +100,14 @@ static void open__driver_counts_no_crc__its_whole_mtu_is_taken(void **state)
 	x->dpdk.port[0].mtu = 8897;
 	assert_int_equal(fixture_try_open(x), -EINVAL);
 	assert_contains(x->text, "maximum MTU is 8896");
+}
+
+static void open__driver_counts_no_crc__its_whole_mtu_is_taken(void **state)
+{
+	struct fixture *x = *state;
+
+	x->dpdk.memory_mib = 32;
+	x->device->mtu_without_crc = 8896;
 	x->dpdk.port[0].mtu = 8896;
 	fixture_open(x);
 }
@@ -529,6 +537,7 @@ static const struct {
 	CASE(ALL, open__defaults__sends_and_receives),
 	CASE(ALL, open__start_fails__error_has_the_drivers_words),
 	CASE(ALL, open__jumbo_frames__longest_packet_passes),
+	CASE(ALL, open__driver_counts_no_crc__a_longer_mtu_is_refused),
 	CASE(ALL, open__driver_counts_no_crc__its_whole_mtu_is_taken),
 	CASE(ALL, open__default_argument__added_unless_the_user_has_set_it),
 	CASE(ALL, open__unbound__names_a_driver_that_works_without_an_iommu),

@@ -20,7 +20,7 @@
 #define HANG           700009384u
 /* The runs that the manual's limits describe. */
 #define NEARLY_MUTE    700009013u
-#define LOSSY_TWO_NODE 700003805u
+#define LOSSY_TWO_NODE 700163615u
 
 static const struct cn_seeds_program *sim_quorum;
 static uint64_t chosen_seed;

@@ -27,6 +27,11 @@ def recorded(version):
     return os.path.join(release.ROOT, "tests", "data", "compat", version)
 
 
+def recorded_versions():
+    """The releases that have such a folder."""
+    return sorted(entry.name for entry in os.scandir(recorded("")) if entry.is_dir())
+
+
 def expected_votes(cluster, node):
     """The highest expected votes that a node remembers."""
     key = "runtime.votequorum.ev_tracking_barrier"

@@ -57,7 +57,7 @@ def main():
         ("fresh state of the release", lambda a: handed_over(a.old, a.new)), ("no state", control)
     ], every=[("today's state in the release", lambda a: handed_over(a.new, a.old))], more=[
         (f"{version}: recorded state of the release", lambda a, v=version: recorded(a, v))
-        for version in release.RELEASES])
+        for version in stored_state.recorded_versions()])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Long durable writes on soft RoCE with a key: behind a slow link, with delayed multicast, through
-a kill and a port that goes down, and beside nodes of older releases."""
+a kill and a port that goes down, and beside nodes of the last release."""
 
 import functools
 import glob
@@ -298,59 +298,13 @@ def beside_newest(g, args):
     return text
 
 
-def upgrade(g, args, version, cipher):
-    """Daemons and replicas are upgraded node by node. Old and new ones write at each stage."""
-    r = Ring(g, args.build, f"upgrade-{version}-{cipher}", cipher)
-    r.old = dict.fromkeys(NODES, release.beside(args, version).old)
-    r.up()
-    writers = {i: r.writer(i) for i in NODES}
-    write(writers[1], 1)
-    for i in NODES:
-        del r.old[i]
-        restart(r, writers, i)
-        r.wait_stat(i, "bulk_connected", i - 1)
-        if r.old:
-            write(writers[3], 2)
-            r.expect(r.stat(i, "tx_unbundled") and "before 0.6.0" in r.daemons[i].text,
-                     "the fallback is not counted, or not logged")
-            r.expect(r.counter(i, "core.direct_tx_dropped") == 0, "a sender has dropped datagrams")
-    r.expect(bool(r.stat(1, "rx_gcm")) == (cipher == GCM), "cipher")
-    r.end(writers.values())
-    ended_well(r)
-
-
-def filtered(g, args):
-    """A node of 0.5.0 gets its stream as datagrams: unicasts with the opcode of a UD SEND with
-    immediate data. Behind a filter that picks those out, writes commit in ordered epochs."""
-    r = Ring(g, args.build, "filtered-datagrams", CLEAR)
-    r.old = {3: release.beside(args, "0.5.0").old}
-    r.up()
-    writers = [r.writer(i) for i in NODES]
-    write(writers[0], 2, size=5000)
-    g.run(["nft", "table bridge fault { chain c { type filter hook forward priority 0; meta "
-                  "l4proto udp ip daddr 10.9.0.0/24 @th,64,8 0x65 counter drop; }; }"])
-    writers[0].ask("load 5000 4 10", "writes=")
-    deadline = time.monotonic() + PATIENCE
-    while '"ordered"' not in g.run([r.coronet, "groups", "--json"], env=r.env(1)).text:
-        r.expect(time.monotonic() < deadline, "the group has not fallen back to ordered epochs")
-    write(writers[2], 5, size=5000)
-    g.run(["nft", "delete", "table", "bridge", "fault"])
-    r.end(writers)
-    ended_well(r)
-
-
 def parts(g, args):
-    """For vmtest.parts(). Release 0.4.0 is the first with direct datagrams."""
+    """For vmtest.parts()."""
     short = [("streams, a kill with AES-GCM", lambda: killed(g, args.build))]
     if not args.full:
         return short
     return (short + [("streams, planted floods", planted_floods)]
             + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
                for cipher in (CBC, GCM)]
-            + [("streams, filtered beside 0.5.0", lambda: filtered(g, args)),
-               (f"streams, beside {release.NEWEST}", lambda: beside_newest(g, args)),
-               (f"streams, from {release.NEWEST} and back", lambda: there_and_back(g, args))]
-            + [(f"streams, upgrade from {version}, {cipher}",
-                lambda v=version, c=cipher: upgrade(g, args, v, c))
-               for version, cipher in (("0.5.0", CLEAR), ("0.5.0", CBC), ("0.5.0", GCM),
-                                       ("0.4.0", CBC))])
+            + [(f"streams, beside {release.NEWEST}", lambda: beside_newest(g, args)),
+               (f"streams, from {release.NEWEST} and back", lambda: there_and_back(g, args))])

@@ -10,7 +10,7 @@ rdma_links.py two links. A daemon waits for a driver that comes after it.
 
 With --full, a node's address is taken away and comes back. Nodes form a ring although the
 network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
-Durable replicas run, also behind filters, and rdma_streams.py adds faults and older releases.
+Durable replicas run, also behind filters, and rdma_streams.py adds faults and the last release.
 A token's hop is measured beside perftest's one-way time
 on the same two devices, and reported.
 With a build of AddressSanitizer and UBSan (tests/run --full) they have

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Carries the offers of AES-GCM (gcm.h) in pings and pongs, before the trailer. libknet and
- * earlier releases ignore those bytes, and answer without them. Every ping and pong repeats the
+ * Carries the offers of AES-GCM (gcm.h) in pings and pongs, before the trailer. libknet
+ * ignores those bytes, and answers without them. Every ping and pong repeats the
  * whole offer, so the next ping makes up for a loss.
  */
 #ifndef CN_KNET_OFFER_H

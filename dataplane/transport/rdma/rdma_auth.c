@@ -4,7 +4,7 @@
  *
  *     u64 challenge, u64 the receiver's challenge or 0, u64 last number of each datagram stream,
  *     u32 mtu and u32 ud_qpn as in the hello, u8 1: the sender's challenge is still open,
- *     its offer of AES-GCM, if it makes one. Earlier releases ignore those bytes.
+ *     its offer of AES-GCM, if it makes one.
  */
 #include "dataplane/transport/rdma/rdma_auth.h"
 

@@ -28,7 +28,7 @@ void cn_rdma_bulk_cm_wanted(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum c
 	const char *lack = m->port->bulk_lack;
 
 	if (lack == NULL && !l->takes_bulk) {
-		lack = "that node runs a release before 0.6.0, or its device offers none";
+		lack = "that node offers none, and its log says why";
 	}
 	if (lack == NULL) {
 		cn_rdma_states_manage(l, need);
@@ -79,7 +79,6 @@ static void make(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	bulk->main_serial = l->sq.serial;
 	bulk->node = l->node;
 	bulk->mtu = l->mtu;
-	bulk->agrees_mtu = l->agrees_mtu;
 	bulk->deadline = now + HANDSHAKE_MAX;
 	if (!cn_rdma_qp_make_bulk(m, bulk, l)) {
 		cn_rdma_cm_link_end(m, bulk, now);

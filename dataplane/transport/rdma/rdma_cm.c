@@ -36,8 +36,8 @@
 #define ASKS_AT_LAST CN_SEC(1)
 /** Longer than a port takes to report that it is down after it has lost its routes. */
 #define GOODBYE_WAIT CN_MS(50)
-/** With a failure detector, the goodbye of a failed connection waits so long. A peer of release
- * 0.6.0 or older would take it for our end, while we keep our ring. By then it has replaced the
+/** With a failure detector, the goodbye of a failed connection waits so long. If this node has no
+ * watcher, the peer would take it for our end, while we keep our ring. By then it has replaced the
  * connection or lost it too. */
 #define FAILED_WAIT CN_SEC(60)
 #define BACKLOG     64
@@ -204,6 +204,14 @@ static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	l->deadline = l->candidate ? l->deadline : CN_NEVER;
 	l->conn->backoff = CN_RDMA_CM_BACKOFF_MIN;
 	m->stats.cm_established++;
+	/* The connection stays. Without it each node would form a ring of its own, and neither
+	 * daemon could refuse the other. */
+	if (l->is_too_old) {
+		cn_rdma_report_add(&m->report,
+			"node %u runs a Coronet that is too old for RDMA with this one; upgrade "
+			"all nodes to 0.9.0 first, or stop all nodes and upgrade them together",
+			l->node);
+	}
 	note(m, CN_RDMA_NOTE_UP, l);
 }
 

@@ -21,7 +21,7 @@ void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 		.elem = htonl(CN_MIN(m->port->mem->elem_size, CN_FRAME_MAX)),
 		.mtu = htonl(m->port->mtu),
 		.flags = htonl(
-			CN_RDMA_HELLO_PATH_MTU | CN_RDMA_HELLO_DIRECT |
+			CN_RDMA_HELLO_REQUIRED |
 			(m->t->conf.detector && m->port->conf.watched ? CN_RDMA_HELLO_WATCHED : 0) |
 			(m->t->dual != NULL ? CN_RDMA_HELLO_PINGS : 0) |
 			(m->port->iwarp ? 0 : CN_RDMA_HELLO_PROBES) |
@@ -39,8 +39,7 @@ bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
 	if (!l->active) {
 		l->node = ntohl(h.node);
 	}
-	l->agrees_mtu = (ntohl(h.flags) & CN_RDMA_HELLO_PATH_MTU) != 0;
-	l->takes_direct = (ntohl(h.flags) & CN_RDMA_HELLO_DIRECT) != 0;
+	l->is_too_old = (ntohl(h.flags) & CN_RDMA_HELLO_REQUIRED) != CN_RDMA_HELLO_REQUIRED;
 	l->takes_bulk = (ntohl(h.flags) & CN_RDMA_HELLO_BULK) != 0;
 	l->takes_pings = (ntohl(h.flags) & CN_RDMA_HELLO_PINGS) != 0;
 	l->takes_probes = (ntohl(h.flags) & CN_RDMA_HELLO_PROBES) != 0;

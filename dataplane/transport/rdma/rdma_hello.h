@@ -7,15 +7,12 @@
 
 #include "dataplane/transport/rdma/rdma.h"
 
-/** The sender lowers a connection's path MTU to the smaller `mtu`. 0.1.0 sends no flags. */
-#define CN_RDMA_HELLO_PATH_MTU 1u
-/** The sender takes direct datagrams outside the connection. Releases up to 0.4.0 would take them
- * for proof that multicast works. */
-#define CN_RDMA_HELLO_DIRECT 2u
+/** Two bits that every node sends: it lowers a connection's path MTU to the smaller `mtu`, and
+ * takes direct datagrams outside the connection. */
+#define CN_RDMA_HELLO_REQUIRED (1u | 2u)
 /** The sender accepts a bulk connection (rdma_bulk.h). */
 #define CN_RDMA_HELLO_BULK 4u
-/** The sender's disconnect is no evidence of its end, which its watcher reports. Releases up to
- * 0.6.0 lack this flag. */
+/** The sender's disconnect is no evidence of its end, which its watcher reports. */
 #define CN_RDMA_HELLO_WATCHED 8u
 /** The sender has two links, and answers pings (rdma_routes.h). */
 #define CN_RDMA_HELLO_PINGS 16u

@@ -213,10 +213,8 @@ struct cn_rdma_link {
 	bool failed;       /**< it ended by an error on this side; the peer may not know */
 	bool unstopped;    /**< the device has refused to stop its queue pair */
 	bool drained;      /**< the device has reported its last receive */
-	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
-	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */
+	bool is_too_old;   /**< its hello lacks CN_RDMA_HELLO_REQUIRED */
 	bool watched;      /**< CN_RDMA_HELLO_WATCHED */
-	bool one_packet;   /**< it does not, and the path's is too large: pieces fit one packet */
 	uint32_t peer_qpn; /**< of a bulk connection */
 	struct cn_rdma_bulk_attempts attempts;
 	cn_ns deadline;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The packet of rdma_probe.h. It begins as a HOLD CANCEL of no ring, which an older release
- * ignores if it joins the group before it is connected. Then follow the purpose, a byte that is 1
- * after a probe of the group, and the number, big-endian.
+ * The packet of rdma_probe.h. It begins as a HOLD CANCEL of no ring, which the ordering core
+ * ignores. Then follow the purpose, a byte that is 1 after a probe of the group, and the number,
+ * big-endian.
  */
 #include "dataplane/transport/rdma/rdma_probe.h"
 

@@ -24,23 +24,15 @@
 
 /**
  * On RoCE the path MTU is that of the node that connects, whatever the other port carries. Both
- * ends of a connection must use the same one, so it is lowered only if the peer does so too. With
- * an older peer, pieces are kept to one packet of the smaller port instead.
+ * ends of a connection must use the same one, so both lower it to the smaller port's.
  */
 static void fit_path_mtu(
 	const struct cn_rdma_port *p, struct cn_rdma_link *l, struct ibv_qp_attr *a)
 {
 	uint32_t limit = CN_MIN(p->mtu, l->mtu);
-	enum ibv_mtu fitting = a->path_mtu;
 
-	while (fitting > IBV_MTU_256 && 128U << fitting > limit) {
-		fitting--;
-	}
-	if (l->agrees_mtu) {
-		a->path_mtu = fitting;
-	} else if (fitting != a->path_mtu) {
-		l->one_packet = true;
-		l->elem = CN_MIN(l->elem, CN_MAX(limit, CN_RDMA_HELLO_ELEM_MIN));
+	while (a->path_mtu > IBV_MTU_256 && 128U << a->path_mtu > limit) {
+		a->path_mtu--;
 	}
 	l->path_mtu = 128U << a->path_mtu;
 }
@@ -113,7 +105,7 @@ static void find_ah(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	data = a.ah_attr;
 	cn_rdma_port_control_address(m->port, &a.ah_attr);
 	l->ah = cn_rdma_ah_renew(m, &a.ah_attr);
-	if (!l->takes_direct || !m->port->multicast) {
+	if (!m->port->multicast) {
 		return;
 	}
 	use_data_class(m->port, &data);
@@ -202,9 +194,6 @@ bool cn_rdma_qp_greet(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 		.qp_num = l->qpn};
 
 	cn_rdma_hello_write(m, &h);
-	if (l->one_packet) {
-		h.elem = htonl(CN_MIN(ntohl(h.elem), l->elem));
-	}
 	return (l->active ? p->v->connect(l->id, &param) : p->v->accept(l->id, &param)) == 0;
 }
 

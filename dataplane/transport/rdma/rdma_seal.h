@@ -37,8 +37,8 @@ enum cn_rdma_stream {
 	CN_RDMA_STREAM_CONNECTED, /**< messages of all connections */
 	CN_RDMA_STREAM_N,
 	/*
-	 * Direct datagrams are CN_RDMA_STREAM_ORDERED on the wire, since older releases take no
-	 * other. A receiver tells them by their content, which the tag covers, and keeps their
+	 * Direct datagrams are CN_RDMA_STREAM_ORDERED on the wire, which has no number for
+	 * another. A receiver tells them by their content, which the tag covers, and keeps their
 	 * numbers apart.
 	 */
 	CN_RDMA_STREAM_DIRECT = CN_RDMA_STREAM_N,

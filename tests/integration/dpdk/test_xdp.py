@@ -23,7 +23,7 @@ from dpdk_ring import counter
 from xdp_hosts import HERE, bypasses, doctor, exchange, ip, link, pair, says, xdp
 
 KEYED = netns.Knet(crypto="openssl")
-# Of DPDK 22.11's driver, all that release 0.4.0 took beside Coronet's XDP program.
+# Of DPDK 22.11's driver, those that a configuration may give beside Coronet's XDP program.
 DRIVER_ARGUMENTS = "start_queue=0,queue_count=1,shared_umem=1,busy_budget=0,force_copy=1,iface=eth0"
 ECHO_SERVER = """
 import socket

@@ -89,7 +89,7 @@ static bool may_suspect(uint32_t host)
 		return !w->keyed || m->repair != CN_RDMA_WORKS || m->stats.reopened != 0 ||
 		       m->stats.port_changes != 0;
 	}
-	return !w->keyed && !fabric.iwarp && (!bed_conf.watched || fabric.no_hello_flags);
+	return !w->keyed && !fabric.iwarp && !bed_conf.watched;
 }
 
 static void receive(uint32_t host)
@@ -395,7 +395,7 @@ static void choose_devices(void)
 	fabric.infiniband = !fabric.iwarp && one_in(4);
 	fabric.no_last_wqe = one_in(6);
 	fabric.stays_in_error = !fabric_family->shared_queues && one_in(2);
-	fabric.no_hello_flags = one_in(12);
+	fabric.plain_cards = one_in(12);
 	plain = fabric_verbs;
 	fabric_verbs.event_get = event_get;
 	fabric_verbs.poll = poll_cq;
@@ -428,7 +428,7 @@ void cn_rdma_world_init(uint64_t seed, bool verbose)
 	bed_conf.block = one_in(4);
 	bed_conf.data = one_in(2) ? CN_RDMA_DATA_AUTO : CN_RDMA_DATA_RC;
 	w->width_rng = cn_rng_init(seed, 1);
-	w->jumbo = !fabric.iwarp && !fabric.no_hello_flags && cn_rng_below(&w->width_rng, 3) == 0;
+	w->jumbo = !fabric.iwarp && cn_rng_below(&w->width_rng, 3) == 0;
 	fabric.repeats_long = seed % 2 == 0;
 	bed_elem = w->jumbo ? 4096 : bed_elem;
 	cn_rdma_world_choose_width();

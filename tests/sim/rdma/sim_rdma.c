@@ -103,7 +103,7 @@ static const char *probe(uint32_t from, uint32_t to)
 	if (!had_link || (got[0] >> from & 1) == 0) {
 		return "U1";
 	}
-	if (w->direct && bed[from].t->face.bulk && bed[to].t->face.bulk && !fabric.no_hello_flags &&
+	if (w->direct && bed[from].t->face.bulk && bed[to].t->face.bulk && !fabric.plain_cards &&
 		(!had_bulk || (got[1] >> from & 1) == 0)) {
 		return "U2";
 	}

@@ -78,9 +78,9 @@ struct fabric {
 	uint16_t pkey;       /**< at every place of the table; 0: 0xffff */
 	bool infiniband;     /**< ports are InfiniBand, and need a global header in every address */
 	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
-	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */
-	bool no_bulk_flag;   /**< or as 0.5.0 does */
-	bool no_probes_flag; /**< or as 0.8.0 does */
+	bool no_hello_flags; /**< each node sees the other's hello without flags */
+	bool plain_cards;    /**< or as that of a card without bulk connections */
+	bool no_probes_flag; /**< or without link probes, as on iWARP */
 	bool no_relaxed_ordering; /**< memory with that flag is refused */
 	bool must_loop_back;  /**< so is IBV_QP_CREATE_BLOCK_SELF_MCAST_LB, as without hardware */
 	unsigned last_access; /**< flags of the last memory that was registered */

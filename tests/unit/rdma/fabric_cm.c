@@ -61,7 +61,7 @@ static void event(struct fake_id *id, enum rdma_cm_event_type type, const void *
 		if (fabric.no_hello_flags && len > 24) {
 			memset(e->data + 24, 0, len - 24u);
 		}
-		if (fabric.no_bulk_flag) {
+		if (fabric.plain_cards) {
 			e->data[27] &= (uint8_t)~CN_RDMA_HELLO_BULK;
 		}
 		if (fabric.no_probes_flag) {

@@ -415,14 +415,14 @@ static void port_is_down__the_page_shows_no_connection(void **state)
 static void not_offered__datagrams_remain_and_the_log_says_why(void **state)
 {
 	(void)state;
-	fabric.no_bulk_flag = fabric_family->shared_queues;
+	fabric.plain_cards = fabric_family->shared_queues;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	assert_int_equal(direct_max(), 0);
 	(void)pass(5, 700);
 	bed_turn(20);
 	(void)pass(5, 700);
 	assert_true(bed[0].t->rdma.tx_ud == 20 && bed[0].t->rdma.tx_unbundled == 20);
-	assert_logged(1, fabric.no_bulk_flag ? "before 0.6.0" : "no shared receive queues");
+	assert_logged(1, fabric.plain_cards ? "that node offers none" : "no shared receive queues");
 }
 
 int main(void)

@@ -374,10 +374,9 @@ static void thread_domain__offered_or_refused__connections_work(void **state)
 static void path_mtu__ports_differ__long_frames_pass_both_ways(void **state)
 {
 	(void)state;
-	for (uint32_t i = 0; i < 4; i++) {
+	for (uint32_t i = 0; i < 2; i++) {
 		bed_reset();
-		fabric.mtu[i % 2] = IBV_MTU_4096;
-		fabric.no_hello_flags = i >= 2;
+		fabric.mtu[i] = IBV_MTU_4096;
 		bed_form(2, CN_RDMA_DATA_RC);
 		check_arrives(1, 2, 4000);
 		check_arrives(2, 1, 4000);
@@ -482,25 +481,24 @@ static uint32_t send_direct(void)
 	return sent;
 }
 
-static void direct__multicast__in_the_class_of_data_unless_the_peer_is_old(void **state)
+static void direct__multicast__in_the_class_of_data(void **state)
 {
 	(void)state;
-	for (uint32_t turn = 0; turn < 4; turn++) {
+	for (uint32_t turn = 0; turn < 3; turn++) {
 		uint8_t data_class = turn == 0 ? 0 : 104;
 
 		bed_reset();
 		bed_conf.traffic_class = data_class;
 		bed_conf.control_traffic_class = 192;
 		bed_conf.control_service_level = 6;
-		fabric.no_hello_flags = turn == 3;
-		fabric.no_bulk_flag = true;
+		fabric.plain_cards = true;
 		if (turn >= 2) {
 			bed_share_key(1);
 		}
 		bed_form(3, CN_RDMA_DATA_MULTICAST);
 		assert_int_equal(send_direct(), 2);
-		assert_int_equal(fabric.last_class, fabric.no_hello_flags ? 192 : data_class);
-		assert_int_equal(fabric.last_level, fabric.no_hello_flags ? 6 : 0);
+		assert_int_equal(fabric.last_class, data_class);
+		assert_int_equal(fabric.last_level, 0);
 		bed_turn(2);
 		assert_true(bed[1].n_got == 1 && bed[2].n_got == 1);
 		bed_end();
@@ -514,7 +512,7 @@ static void direct__catch_up_fills_the_queue__tokens_do_not_wait(void **state)
 	uint32_t head;
 
 	(void)state;
-	fabric.no_bulk_flag = true;
+	fabric.plain_cards = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	connection = &bed[0].t->peer[0].link->sq;
 	head = connection->head;
@@ -534,7 +532,7 @@ static void direct__group_is_not_forwarded__does_not_hide_that(void **state)
 {
 	(void)state;
 	fabric.deaf[1] = true;
-	fabric.no_bulk_flag = true;
+	fabric.plain_cards = true;
 	bed_form(3, CN_RDMA_DATA_MULTICAST);
 	for (uint32_t i = 0; i < 2; i++) {
 		assert_int_equal(bed_ops->check(bed[1].t, false), CN_LINK_UP);
@@ -555,7 +553,7 @@ static void direct__slow_link__has_room_for_what_it_takes_and_again_later(void *
 		struct cn_room room;
 
 		bed_reset();
-		fabric.no_bulk_flag = true;
+		fabric.plain_cards = true;
 		bed_form(3, turn == 0 ? CN_RDMA_DATA_MULTICAST : CN_RDMA_DATA_RC);
 		b.frame[0] = bed_direct(1, 700, 1);
 		for (uint32_t i = 1; i < b.n; i++) {
@@ -699,7 +697,7 @@ int main(void)
 		CASE(address_handle__datagram_under_way__closed_after_it),
 		CASE(address_handle__global_header_required__node_that_was_heard_is_answered),
 		CASE(classes__token_has_its_own__data_keeps_the_other),
-		CASE(direct__multicast__in_the_class_of_data_unless_the_peer_is_old),
+		CASE(direct__multicast__in_the_class_of_data),
 		CASE(direct__slow_link__has_room_for_what_it_takes_and_again_later),
 		CASE(flags__granted_or_refused__frames_arrive),
 		CASE(direct__catch_up_fills_the_queue__tokens_do_not_wait),

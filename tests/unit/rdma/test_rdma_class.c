@@ -91,7 +91,7 @@ static void assert_class_of_data(uint8_t class)
 static void check_one_link(uint8_t data, uint8_t control)
 {
 	for (uint32_t bulk = 0; bulk <= fabric_family->shared_queues; bulk++) {
-		fabric.no_bulk_flag = bulk == 0;
+		fabric.plain_cards = bulk == 0;
 		bed_form(2, CN_RDMA_DATA_MULTICAST);
 		if (bulk != 0) {
 			bed_connect_bulk();

@@ -156,7 +156,7 @@ static void connect__with_a_detector__only_an_unwatched_peers_disconnect_counts(
 	bed_kill(2);
 	bed_turn(3);
 	assert_int_equal(bed[0].n_lost, 0);
-	bed_conf.watched = false; /* an embedded node, or one of release 0.6.0 */
+	bed_conf.watched = false; /* an embedded node */
 	assert_int_equal(bed_open(2, 2), 0);
 	bed_turn(3000);
 	bed_kill(2);
@@ -584,6 +584,21 @@ static void connect__asked_by_strangers__refused(void **state)
 	assert_int_equal(bed_connected(2), 1);
 }
 
+static void connect__hello_without_flags__connected_and_logged(void **state)
+{
+	char line[CN_RDMA_REPORT_LEN];
+
+	(void)state;
+	fabric.no_hello_flags = true;
+	bed_form(2, CN_RDMA_DATA_RC);
+	for (uint32_t i = 0; i < 2; i++) {
+		assert_int_equal(bed_connected(i + 1), 1);
+		assert_true(cn_rdma_report_take(&bed[i].t->cm.report, line, sizeof line));
+		assert_non_null(strstr(line, i == 0 ? "node 2 runs a Coronet that is too old"
+						    : "node 1 runs a Coronet that is too old"));
+	}
+}
+
 static void connect__lengths_that_cannot_be__refused(void **state)
 {
 	static const uint32_t lengths[][2] = {
@@ -758,6 +773,7 @@ int main(void)
 		CASE(connect__out_of_queue_pairs__until_there_are),
 		CASE(connect__peer_vanishes_in_the_middle__given_up),
 		CASE(connect__asked_by_strangers__refused),
+		CASE(connect__hello_without_flags__connected_and_logged),
 		CASE(connect__lengths_that_cannot_be__refused),
 		CASE(connect__iwarp__frames_long_and_short),
 		CASE(connect__asked_anew__old_one_replaced),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Link probes on the fake fabric, whose ports have an MTU of 4096: what becomes of the failure
- * detector's probes, what the log says, and what an older release gets. tests/sim/rdma has the
+ * detector's probes, what the log says, and what a peer without probes gets. tests/sim/rdma has the
  * rest. Node 1 sends.
  */
 #include <setjmp.h>
@@ -218,7 +218,7 @@ static void idle_without_heartbeats__a_sound_path_is_searched_once(void **state)
 	assert_int_equal(bed[0].t->rdma.tx_probes, 1);
 }
 
-static void older_release__gets_no_probe_and_full_pieces(void **state)
+static void peer_without_probes__gets_no_probe_and_full_pieces(void **state)
 {
 	(void)state;
 	fabric.no_probes_flag = true;
@@ -261,7 +261,7 @@ int main(void)
 		CASE(narrow_node_has_left__long_frames_take_the_group_again),
 		CASE(own_port_narrows__no_other_connection_dies),
 		CASE(idle_without_heartbeats__a_sound_path_is_searched_once),
-		CASE(older_release__gets_no_probe_and_full_pieces),
+		CASE(peer_without_probes__gets_no_probe_and_full_pieces),
 		CASE(answer_without_a_question__ignored),
 	};
 #undef CASE

@@ -122,7 +122,7 @@ static void direct__overtakes_a_burst_of_multicasts__each_is_taken_once(void **s
 	struct recorded late;
 
 	(void)state;
-	fabric.no_bulk_flag = true;
+	fabric.plain_cards = true;
 	bed_form(2, CN_RDMA_DATA_MULTICAST);
 	fabric.tap = intercept;
 	assert_int_equal(bed_send(1, CN_TO_ALL, 300, CN_WIRE_MCAST), 1);

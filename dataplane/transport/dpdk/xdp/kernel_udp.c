@@ -266,7 +266,7 @@ static uint32_t gather(const struct cn_kernel_udp *u, struct cn_kernel_udp_datag
 		}
 		ret[k++] = &d[i];
 	}
-	return (k - 1) * len + payload_len(ret[k - 1]) >= CN_KERNEL_UDP_BATCH_MIN ? k : 1;
+	return k;
 }
 
 bool cn_kernel_udp_send(

@@ -14,10 +14,6 @@
 /** Most datagrams of one cn_kernel_udp_send(). */
 #define CN_KERNEL_UDP_DATAGRAMS 1024u
 
-/** Shortest batch [bytes]. On a bridge or tunnel of the same machine a batch arrives whole, and
- * release 0.4.0 takes one that fits its buffer for a single datagram, whose messages it loses. */
-#define CN_KERNEL_UDP_BATCH_MIN 4096u
-
 enum cn_kernel_udp_socket {
 	CN_KERNEL_UDP_NODE,   /**< on the node's address and port */
 	CN_KERNEL_UDP_GROUP,  /**< with multicast: on the group's */

@@ -4,7 +4,7 @@
  * datagram. The thread that drives the port (the owner) adds destinations, and the helper thread
  * writes their routes. Pure.
  *
- * A peer may hear only what comes on its card: release 0.4.0 reads no UDP socket, and a firewall
+ * A peer may hear only what comes on its card: it may have a card of its own, or its firewall
  * may be closed. So where the kernel would take another interface, datagrams stay on the card, with
  * a copy through the kernel now and then, until the peer is heard through the kernel too. Under an
  * IPsec policy they never do: whoever forged the peer's address could read the answers.

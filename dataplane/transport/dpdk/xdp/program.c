@@ -81,9 +81,6 @@ static int attach(struct cn_xdp_program *p, const struct cn_rtnetlink_link *card
 		return p->link_fd >= 0 ? 0 : -errno;
 	}
 	cn_descriptor_close(&by_id);
-	if (card->xdp_program != 0) { /* release 0.4.0 may have left a generic one */
-		(void)bpf_xdp_detach((int)card->index, XDP_FLAGS_SKB_MODE, NULL);
-	}
 	return bpf_xdp_attach((int)card->index, p->fd, flags | XDP_FLAGS_DRV_MODE, NULL);
 }
 

@@ -221,8 +221,7 @@ static bool is_burst(const struct cn_kernel_udp_datagram *d, uint32_t n)
 		alike += d[i].path == middle->path &&
 			 d[i].packet->pkt_len == middle->packet->pkt_len;
 	}
-	return alike >= BURST_MIN &&
-	       alike * (middle->packet->pkt_len - middle->headers.len) >= CN_KERNEL_UDP_BATCH_MIN;
+	return alike >= BURST_MIN;
 }
 
 /** Decides for all of d[n] that may go either way, so that none overtakes an earlier datagram. */

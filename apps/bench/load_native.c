@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A session's group through libcoronet; see load_api.h. The library is loaded only when it is
- * asked for, so that the same program runs beside Corosync's libraries and those of Coronet 0.1.0.
+ * asked for, so that the same program runs beside Corosync's libraries.
  */
 #include "apps/bench/load_api.h"
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A client that sends 64 bytes after each pause, and spins until it has them back. It prints the
- * medians of the call, of the round trip and of time_loads() [ns]. It uses only what every release
- * since 0.2.0 has.
+ * medians of the call, of the round trip and of time_loads() [ns].
  *
  *     quiet-client native|cpg SAMPLES PAUSE_US LISTENERS SENDERS [traced]
  *

@@ -14,8 +14,8 @@ import containers
 import vsrun
 
 TREE = os.path.dirname(os.path.dirname(containers.HERE))
-PREVIOUS_VERSION = "0.8.0"
-PREVIOUS_COMMIT = "9c7b3f45c7a04c8290184cc4b28b6dd932221aaf"
+PREVIOUS_VERSION = "0.9.0"
+PREVIOUS_COMMIT = "f5a253e89d9f5bc211875d2313d461abb528feb4"
 STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
 PREFIX = "/opt/coronet"
 APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"

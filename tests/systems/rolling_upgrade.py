@@ -53,7 +53,8 @@ def upgrade(host, hosts):
     before, pids = observe(), host.run(PIDS)
     if not runs_version(host, PREVIOUS_VERSION):
         raise vsrun.Failed(f"{host.name} does not run {PREVIOUS_VERSION}")
-    host.run(f"{APT} install coronet coronet-corosync")
+    # Until the next release, the new packages have the version of the previous ones.
+    host.run(f"{APT} install --reinstall coronet coronet-corosync")
     if host.run(PIDS) != pids:
         raise vsrun.Failed(f"apt has restarted a service on {host.name}")
     wait_for_cluster([host])  # new libraries, old daemon

@@ -44,7 +44,6 @@ class Baseline:
         self.path = path
         try:
             results = json.loads(Path(path).read_bytes())
-            results.setdefault("beside_flood", [])  # a result of 0.7.0 lacks it
             self.started, self.conditions = str(results["started"]), conditions(results)
             self.rows = {identity(results, section, row): figures(row)
                          for section in IDENTITY for row in results[section]}

@@ -79,7 +79,6 @@ class Suite:
         self.names: list[str] = options.hosts
         self.sender = self.names[0]
         self.deliveries = ["agreed", "safe"]
-        self.current: list[str] = []  # hosts after 0.4.0, which have schedules and a stall meter
         self.flooders: list[str] = []
         self.results: Row = {
             "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "error": None,
@@ -109,20 +108,15 @@ class Suite:
         for name, host in hosts.items():
             print(f"{name}: node {host['node']}, {host['version']}, {host['transport']}, "
                   f"{host['driver']}, {host['pages']}")
-        self.current = [name for name, host in hosts.items() if "settings" in host]
+        if older := [name for name, host in hosts.items() if not host.get("can_advise")]:
+            raise SuiteError(f"{older[0]}: its coronet-bench is older than 0.9.0; upgrade it")
         if corosync := [name for name, host in hosts.items() if is_corosync(host)]:
             if options.api == "native":
                 raise SuiteError(f"{corosync[0]}: Corosync has no native API; use --api cpg")
             print("Corosync has neither safe delivery nor durable writes, so those are left out.")
             options.api, options.no_durable, self.deliveries = "cpg", True, ["agreed"]
         options.api = self.results["api"] = options.api or "native"
-        if self.sender not in self.current:
-            print(f"The coronet-bench of {self.sender} times round trips and durable writes "
-                  "without a schedule, which hides stalls.")
-        if older := [name for name, host in hosts.items() if not host.get("can_flood")]:
-            print(f"The coronet-bench of {older[0]} cannot measure latency beside a flood, so that "
-                  "is left out.")
-        elif len(self.names) > 1:
+        if len(self.names) > 1:
             self.flooders = [self.sender, self.names[-1]]
         if options.baseline:
             self.results["baseline"] = options.baseline.describe(self.results)
@@ -131,20 +125,18 @@ class Suite:
 
     def ask_doctors(self) -> None:
         """Before the steps, so that a run that fails has the advice too."""
-        answers = {name: {"not_checked": "it runs Corosync" if is_corosync(host) else
-                          "its Coronet is too old to advise"}
-                   for name, host in self.results["hosts"].items()}
+        hosts = self.results["hosts"]
+        answers = {name: {"not_checked": "it runs Corosync"} for name in hosts}
         answers |= self.hosts.ask({name: ["doctor", self.options.timeout]
-                                   for name, host in self.results["hosts"].items()
-                                   if host.get("can_advise") and not is_corosync(host)})
+                                   for name, host in hosts.items() if not is_corosync(host)})
         self.results |= advice.merge(answers)
 
     def stalls(self) -> Row:
         """Of each host, since the last call."""
-        return self.hosts.ask(dict.fromkeys(self.current, ["stalls"]))
+        return self.hosts.ask(dict.fromkeys(self.names, ["stalls"]))
 
     def stage_counters(self) -> dict[str, stages.Counters]:
-        """Of the hosts that have them: Corosync has none, nor has Coronet up to 0.7.0."""
+        """Of the hosts that have them: Corosync has none."""
         return self.hosts.ask({name: ["stages"] for name, host in self.results["hosts"].items()
                                if host.get("has_stages")})
 
@@ -236,8 +228,6 @@ class Suite:
         the stall. Such a pass, with the rate 0, finds the most that gets through. A second pass
         keeps a schedule, and times each message from when it was due."""
         closed = measure(0)
-        if self.sender not in self.current:
-            return closed
         rate = max(round(closed["per_second"] * SCHEDULED_LOAD), 10)
         return {**at_rate(rate, measure(rate)), "per_second": closed["per_second"],
                 "closed_loop_us": closed["latency_us"]}

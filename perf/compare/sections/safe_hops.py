@@ -5,7 +5,7 @@ import subprocess
 
 from section import Run, Section
 
-SYSTEMS = {"agreed": "AGREED", "safe": "SAFE", "before": "SAFE, with a member of 0.8.0"}
+SYSTEMS = {"agreed": "AGREED", "safe": "SAFE"}
 # The mean times between two messages that the table shows: a low and a high load [hops].
 GAPS = ("100", "3")
 
@@ -15,13 +15,12 @@ def safe_hops(run: Run) -> None:
     table = subprocess.run([program, "--safe-table"], capture_output=True, text=True,
                            check=True).stdout
     for line in table.splitlines()[1:]:
-        nodes, multicast, senders, gap, agreed, *costs = line.split()
+        nodes, multicast, senders, gap, agreed, hops, datagrams, *_ = line.split()
         if gap not in GAPS:
             continue
         row = f"{senders} of {nodes}{', multicast' * int(multicast)}, {gap} hops apart"
         run.sheet.add(row, "agreed", {"[hops]": float(agreed)})
-        for system, (hops, datagrams) in ("safe", costs[:2]), ("before", costs[2:]):
-            run.sheet.add(row, system, {"[hops]": float(hops), "[datagrams]": float(datagrams)})
+        run.sheet.add(row, "safe", {"[hops]": float(hops), "[datagrams]": float(datagrams)})
 
 
 SECTION = Section("safe-hops", "SAFE messages at random times, in the simulator", safe_hops, 20,

@@ -42,12 +42,12 @@ class Advice(unittest.TestCase):
         results = results_of(dict.fromkeys("ab", CURRENT), dict.fromkeys("ab", {"advice": []}))
         self.assertEqual(advice.paragraphs(results), [["Nothing was found missing on a, b."]])
 
-    def test_older_release_is_neither_asked_nor_called_tuned(self):
-        results = results_of({"a": {"version": "Coronet 0.8.0"}, "b": CURRENT},
+    def test_corosync_is_neither_asked_nor_called_tuned(self):
+        results = results_of({"a": {"version": "Corosync 3.1.7"}, "b": CURRENT},
                              {"b": {"advice": []}})
         self.assertEqual(advice.paragraphs(results),
                          [["Nothing was found missing on b."],
-                          ["Not checked: a (its Coronet is too old to advise)."]])
+                          ["Not checked: a (it runs Corosync)."]])
 
     def test_only_equal_findings_are_merged(self):
         results = results_of(dict.fromkeys("ab", CURRENT), {

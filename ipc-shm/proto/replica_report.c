@@ -171,9 +171,8 @@ bool cn_replica_report_supersedes(
 	const struct cn_commit_point *a = &r->commit;
 	const struct cn_commit_point *b = &kept->commit;
 
-	/* A replica of release 0.3.0 tells only the voters. */
 	if (!cn_commit_point_is_set(a)) {
-		return r->durable && r->is_copy && !cn_commit_point_is_set(b);
+		return false;
 	}
 	if (!cn_commit_point_is_set(b) || cn_group_id_replaces(a->group, b->group)) {
 		return true;

@@ -3,7 +3,7 @@
  * The status that a replica reports for the administrator. It travels as an ordered message of kind
  * CN_NATIVE_KIND_REPORT, which every daemon takes for its status page and passes on to the group's
  * durable replicas. The encoding is little-endian. New fields go into the sections at its end
- * (report_sections.h), which releases up to 0.4.0 ignore. Pure.
+ * (report_sections.h), which a reader skips if it does not know them. Pure.
  */
 #ifndef CN_REPLICA_REPORT_H
 #define CN_REPLICA_REPORT_H
@@ -25,7 +25,7 @@
 #define CN_REPLICA_REPORT_VOTERS 32u
 /** Bytes of the sentence, with its terminator. */
 #define CN_REPLICA_REPORT_WHY 200u
-/** Longest encoding without the sections [bytes]. A daemon of release 0.4.0 keeps no more. */
+/** Longest encoding without the sections [bytes]. */
 #define CN_REPLICA_REPORT_FIXED_MAX (192u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
 /** Longest encoding [bytes]. */
 #define CN_REPLICA_REPORT_MAX (CN_REPLICA_REPORT_FIXED_MAX + CN_REPORT_SECTIONS_MAX)
@@ -106,7 +106,7 @@ struct cn_replica_report {
 	uint32_t voters[CN_REPLICA_REPORT_VOTERS]; /**< [replicas] their ids, if it is durable */
 	char why[CN_REPLICA_REPORT_WHY];           /**< a sentence for people; or empty */
 
-	/* Of durable replicas, from release 0.4.0 on. */
+	/* Of durable replicas. */
 	struct cn_commit_point commit; /**< the latest that it knows of */
 	uint64_t clock_ns;             /**< its wall clock */
 	int64_t skew_ns;               /**< by which that is ahead of the majority's */

@@ -13,7 +13,7 @@
 
 /** How a replica's replies and timers compare with its peers'. The numbers travel. */
 enum cn_replies_verdict {
-	CN_REPLIES_UNKNOWN = 0,    /**< it is no service, or runs release 0.4.0 */
+	CN_REPLIES_UNKNOWN = 0,    /**< it is no service */
 	CN_REPLIES_UNCOMPARED = 1, /**< no peer has applied a span with any of them too */
 	CN_REPLIES_PENDING = 2,    /**< it is loading, or then waits for its peers' hashes */
 	CN_REPLIES_AGREE = 3,
@@ -38,8 +38,7 @@ struct cn_spans_report {
 	uint32_t run;   /**< names the present run; 0: there is none */
 	uint64_t from;  /**< the index behind which it has sums */
 	uint64_t epoch; /**< in whose history the sums lie; 0: it has none to offer yet */
-	uint64_t asks; /**< an index at which it wants its peers' sums; or 0, as up to release 0.6.0
-			*/
+	uint64_t asks;  /**< an index at which it wants its peers' sums; or 0 */
 	uint32_t n_peers, n_sums;
 	struct cn_spans_finding {
 		uint32_t id, run;

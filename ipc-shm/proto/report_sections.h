@@ -84,7 +84,6 @@ struct cn_refusal_report {
 	struct cn_refusal lines[CN_REFUSAL_LINES]; /**< the last; line n is at n % their number */
 };
 
-/** All zero from a replica of release 0.4.0 or older. */
 struct cn_report_sections {
 	struct cn_logic_report logic;
 	struct cn_spans_report spans;
@@ -95,7 +94,7 @@ struct cn_report_sections {
 	struct cn_past_report past;
 };
 
-/** Release 0.5.0 reports no doubts, but the verdict on its replies. @role any */
+/** The reported doubts, and those that follow from the verdict on the replies. @role any */
 static inline uint32_t cn_doubts_of(const struct cn_report_sections *s)
 {
 	return s->fitness.doubts | cn_doubts_of_replies(s->logic.verdict);

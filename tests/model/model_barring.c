@@ -156,7 +156,7 @@ static uint32_t come_to_rest(struct group g, uint32_t live, uint32_t heard)
 	return live;
 }
 
-/** Any findings at all, so also those that release 0.6.0 has stored without a cause. */
+/** Any findings at all, so also those that were stored without a cause. */
 static void check_every_majority_serves(void)
 {
 	for (uint32_t code = 1u << N; code < N_CODES; code += 1u << N) {

@@ -27,9 +27,6 @@
 #ifndef FIRST_SET
 #define FIRST_SET 7
 #endif
-#ifndef OLD
-#define OLD 0 /* the set of replicas that run release 0.3.0 */
-#endif
 
 #define N    3
 #define RING N /* the sequencer of an ordered epoch */
@@ -40,7 +37,6 @@
 #define IS_MAJORITY(those, set) (2 * COUNT((those) & (set)) > COUNT(set))
 
 /* An entry has its epoch, the number of its write or 0, and the voters from there on. */
-#define OLD_WRITE            7
 #define ENTRY(x, write, set) (((x) << 6) | ((write) << 3) | (set))
 #define EPOCH_OF(entry)      ((entry) >> 6)
 #define WRITE_OF(entry)      (((entry) >> 3) & 7)
@@ -99,14 +95,7 @@ inline append(entries, entry)
 	entries.n++
 }
 
-/* The election. Release 0.3.0 refuses the proposal of a direct epoch. */
-
-#define IS_OLD ((OLD & BIT(r)) != 0)
-#ifdef WITHOUT_NEW_FORMAT
-#define UNDERSTANDS(x) true
-#else
-#define UNDERSTANDS(x) (!IS_OLD || epoch[x].sequencer == RING)
-#endif
+/* The election. */
 
 inline answer(r, x)
 {
@@ -183,9 +172,7 @@ inline order_read(x)
 #else
 #define IS_NEXT(i) (i == ME.numbered.n + 1)
 #endif
-#define ARRIVES(x, i) \
-	(IS_MINE(x) && epoch[x].decided && i > epoch[x].first && i <= HISTORY.n && \
-	 (!IS_OLD || epoch[x].sequencer == RING))
+#define ARRIVES(x, i) (IS_MINE(x) && epoch[x].decided && i > epoch[x].first && i <= HISTORY.n)
 
 inline number(r, message)
 {
@@ -221,7 +208,7 @@ inline commit(r, i)
 		:: else ->
 			append(acknowledged, KNOWN.at[k]);
 			if
-			:: WRITE_OF(KNOWN.at[k]) != 0 && WRITE_OF(KNOWN.at[k]) != OLD_WRITE ->
+			:: WRITE_OF(KNOWN.at[k]) != 0 ->
 				acknowledged_writes++;
 				assert(acknowledged_writes == WRITE_OF(KNOWN.at[k]))
 			:: else
@@ -246,7 +233,7 @@ inline commit(r, i)
 proctype Steps(byte r; byte x)
 {
 end:	do
-	:: d_step { ME.promise < x && UNDERSTANDS(x) -> answer(r, x) }
+	:: d_step { ME.promise < x -> answer(r, x) }
 	:: d_step { x == 2 && ME.promise == x && ME.follows != x && epoch[x].decided -> see_decision(r, x) }
 	:: d_step {
 		NUMBERS && TAKES(r + 1) ->
@@ -271,11 +258,6 @@ end:	do
 		x == read_epoch && SEES_READ && IS_CONFIRMED && MINE.committed >= read_index ->
 		assert(acknowledged_before_read <= read_index)
 	}
-	/* An old replica sends its write through the ring, and numbers it in the epoch that it follows. */
-	:: d_step {
-		IS_OLD && ME.follows == x && MINE.sequencer != RING && ME.numbered.n < LOG_MAX ->
-		number(r, ENTRY(x, OLD_WRITE, ME.set))
-	}
 	od
 }
 
@@ -288,7 +270,6 @@ init
 		select (r : 0 .. RING);
 		epoch[2].sequencer = r;
 		for (r : 0 .. N - 1) {
-			ME.follows = UNDERSTANDS(1);
 			run Steps(r, 1);
 			run Steps(r, 2)
 		}

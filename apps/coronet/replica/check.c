@@ -20,9 +20,8 @@ static const char *const omissions[CN_OMISSION_N] = {
 	[CN_OMISSION_SKIPPED] = "it has loaded a snapshot meanwhile; check again",
 	[CN_OMISSION_NO_CALLBACK] = "its program has no digest()",
 	[CN_OMISSION_FAILED] = "its program's digest() has failed",
-	[CN_OMISSION_SILENT] = "it does not answer; it hangs, is slow, or is of release 0.3.0",
+	[CN_OMISSION_SILENT] = "it does not answer; it hangs, or is slow",
 	[CN_OMISSION_ABSENT] = "it does not run, or cannot be reached",
-	[CN_OMISSION_OLD] = "its library is of release 0.3.0",
 	[CN_OMISSION_STARTED] = "it has started meanwhile, or two processes have its id",
 	[CN_OMISSION_TOO_FEW] = "too few others have given a digest",
 };
@@ -46,8 +45,7 @@ static bool send_parts(void *env, const void *head, size_t head_len, const void 
 static cs_error_t compare(coronet_group_t group, struct cn_comparison *c)
 {
 	/* This member gets all writes too, and must not slow them if it is stopped. */
-	cs_error_t err = cn_group_options(
-		c->env, CN_GROUP_NO_BACKPRESSURE | CN_GROUP_PROGRESS | CN_GROUP_REPORTS);
+	cs_error_t err = cn_group_options(c->env, CN_GROUP_NO_BACKPRESSURE);
 
 	while (err == CS_OK && cn_comparison_tick(c, cn_clock_now())) {
 		struct coronet_event events[CN_REPLICA_CMD_EVENTS];
@@ -57,9 +55,6 @@ static cs_error_t compare(coronet_group_t group, struct cn_comparison *c)
 		for (const struct coronet_event *e = events; e < events + n; e++) {
 			if (e->type == CN_GROUP_EVENT_KIND + CN_DURABLE_KIND) {
 				cn_comparison_message(c, e->data, e->len);
-			} else if (e->type == CN_GROUP_EVENT_KIND + CN_NATIVE_KIND_REPORT &&
-				   e->sender.node != 0) {
-				cn_comparison_report(c, e->data, e->len);
 			} else if (e->type == CORONET_VIEW && e->view->n_members == 1 &&
 				   c->n == 0) {
 				return CS_ERR_NOT_EXIST;
@@ -113,9 +108,8 @@ static int conclude(const char *name, const struct cn_comparison *c)
 		return CN_CMD_FOUND;
 	}
 	if (c->n == 0) {
-		return cn_replica_cmd_fail("%s: no replica answers; they hang, have no "
-					   "directories, or are of release 0.3.0",
-			name);
+		return cn_replica_cmd_fail(
+			"%s: no replica answers; they hang, or have no directories", name);
 	}
 	if (c->has_strangers) {
 		return cn_replica_cmd_fail("%s: further replicas run under this name, and were not "

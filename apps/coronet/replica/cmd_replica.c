@@ -29,10 +29,6 @@ static const struct option options[] = {
 	{"since", required_argument, NULL, 's'},
 	{"timeout", required_argument, NULL, 't'},
 	{"yes", no_argument, NULL, 'y'},
-	/* Abbreviations that earlier releases accept. */
-	{"c", no_argument, NULL, 'c'},
-	{"f", required_argument, NULL, 'f'},
-	{"o", no_argument, NULL, 'o'},
 	{0},
 };
 

@@ -100,16 +100,14 @@ static void explain(const struct cn_replica_inquiry *inquiry, enum echo echo)
 		(void)cn_replica_cmd_fail(
 			"%s: the replicas have stopped answering; %s", name, effect);
 	} else if (inquiry->addressee != 0) {
-		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it must run, with a "
-					  "later Coronet than 0.6.0; %s; see coronet groups",
+		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it is stopped or hung; "
+					  "%s; see coronet groups",
 			name, inquiry->addressee, effect);
 	} else {
-		(void)cn_replica_cmd_fail("%s: no replica answers; they hang, %s, or have no "
+		(void)cn_replica_cmd_fail("%s: no replica answers; they hang%s or have no "
 					  "directories; %s; see coronet groups",
 			name,
-			inquiry->request.change < CN_DURABLE_UPGRADE
-				? "lack a majority"
-				: "run Coronet 0.4.0 or earlier",
+			inquiry->request.change < CN_DURABLE_UPGRADE ? ", lack a majority," : "",
 			effect);
 	}
 }

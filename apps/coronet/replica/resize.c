@@ -21,9 +21,7 @@ static bool take_reply(struct cn_replica_inquiry *inquiry, const void *data, siz
 		return false;
 	}
 	change->reply = reply;
-	inquiry->is_settled = reply.outcome == CN_DURABLE_DONE ||
-			      reply.outcome == CN_DURABLE_LIMIT ||
-			      reply.outcome == CN_DURABLE_OLD_RELEASE;
+	inquiry->is_settled = reply.outcome == CN_DURABLE_DONE || reply.outcome == CN_DURABLE_LIMIT;
 	if (reply.outcome == CN_DURABLE_CATCHING_UP) {
 		inquiry->deadline = cn_clock_now() + inquiry->args->timeout_ns;
 		cn_replica_cmd_progress("the replica catches up", reply.index, reply.committed);
@@ -57,12 +55,6 @@ static int conclude(const struct change *change)
 		return cn_replica_cmd_fail(
 			"%s: a group has 1 to %u voters, and this one has %" PRIu32, name,
 			CN_VOTERS_MAX, change->reply.voters.n);
-	case CN_DURABLE_OLD_RELEASE:
-		return cn_replica_cmd_fail(
-			"%s: replica %" PRIu32
-			" runs Coronet 0.4.0 or earlier, which cannot follow a group with versions "
-			"or certificates; upgrade its library",
-			name, id);
 	default:
 		return cn_replica_cmd_fail("%s: the change is not committed yet, and may still "
 					   "take effect; run the command again",

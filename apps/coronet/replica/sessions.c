@@ -104,10 +104,9 @@ static bool fetch(struct listing *l, uint64_t first, bool ends)
 			"%s: the daemon is gone or too old (%s)", name, cs_strerror(err));
 	} else if (l->n_pages == 0) {
 		(void)cn_replica_cmd_fail(
-			l->n_expected == 0
-				? "%s: this group has no members; see coronet groups"
-				: "%s: no replica answers; they lack a majority or "
-				  "`service`, or are of release 0.4.0; see coronet groups",
+			l->n_expected == 0 ? "%s: this group has no members; see coronet groups"
+					   : "%s: no replica answers; they lack a majority or "
+					     "`service`; see coronet groups",
 			name);
 	}
 	l->n_expected = l->n_pages;

@@ -43,11 +43,6 @@ static int conclude(const struct cn_replica_args *args, const struct cn_upgrade_
 		return cn_replica_cmd_fail("%s is not upgraded: only a service has versions; all "
 					   "voters must run, with `listen` or `service`",
 			name);
-	case CN_UPGRADE_OLD_RELEASE:
-		return cn_replica_cmd_fail(
-			"%s is not upgraded: replica %" PRIu32
-			" runs Coronet 0.4.0 or earlier; restart it with the new library",
-			name, r->id);
 	case CN_UPGRADE_LACKING:
 		return cn_replica_cmd_fail("%s is not upgraded: the program of replica %" PRIu32
 					   " implements versions %" PRIu32 " to %" PRIu32

@@ -157,7 +157,8 @@ cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, si
  *   replicas have another value of `replicas`, or this one lacks `service` or `sessions`;
  *   CS_ERR_NO_SPACE: that many run already; CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the
  *   disk has failed, or has another history; CS_ERR_NO_MEMORY: for a session, reply or timer;
- *   CS_ERR_VERSION: the group, the log or the snapshot has a version that the program lacks
+ *   CS_ERR_VERSION: the group, the log or the snapshot has a version that the program lacks, or
+ *   the library of another replica is too old
  */
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 

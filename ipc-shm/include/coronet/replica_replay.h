@@ -32,8 +32,8 @@ extern "C" {
  * @return CS_OK; CS_ERR_INVALID_PARAM; CS_ERR_BUSY: a replica uses the directory; CS_ERR_ACCESS: it
  *   cannot be read, or is no replica's; CS_ERR_MESSAGE_ERROR: it is damaged, or a chunk was
  *   rejected; CS_ERR_NOT_EXIST: it lacks the state, sessions, versions or writes that lead to
- *   `last`; CS_ERR_NOT_SUPPORTED: a program of release 0.3.0 meets a service; CS_ERR_VERSION: the
- *   snapshot or a write has a version outside the program's range; CS_ERR_NO_MEMORY
+ *   `last`; CS_ERR_VERSION: the snapshot or a write has a version outside the program's range;
+ *   CS_ERR_NO_MEMORY
  */
 cs_error_t coronet_replica_replay(
 	const struct coronet_replica_config *config, uint64_t last, char *why, size_t why_len);

@@ -31,7 +31,7 @@ enum coronet_replica_reason {
 	CORONET_REASON_NO_QUORUM = 7,   /**< the ring lacks quorum, or has a Corosync node */
 	CORONET_REASON_NOT_ADDED = 8,   /**< its id is not among the group's voting replicas */
 	CORONET_REASON_DISK_FULL = 9,   /**< it goes on when there is room */
-	CORONET_REASON_OLD_NODE = 10,   /**< this node's daemon is too old for durable replicas */
+	CORONET_REASON_OLD_NODE = 10,   /**< not used */
 	CORONET_REASON_FEW_COPIES = 20, /**< in memory: a majority has yet to load the state */
 	CORONET_REASON_GROUP_FULL = 21, /**< in memory: `replicas` others are members */
 	CORONET_REASON_DIFFERS = 22,    /**< its state or replies are not the majority's */
@@ -43,7 +43,7 @@ enum coronet_replica_reason {
 	CORONET_REASON_DISK_ERROR = 35, /**< a file cannot be opened, read, written or synced */
 	CORONET_REASON_DIVERGED = 36,   /**< it has committed writes that the group has lost */
 	CORONET_REASON_NO_MEMORY = 37,  /**< for a session, a reply or a timer */
-	CORONET_REASON_VERSION = 38     /**< it has met a version that the program lacks */
+	CORONET_REASON_VERSION = 38     /**< the program lacks a version, or a peer is too old */
 };
 
 struct coronet_replica_status {

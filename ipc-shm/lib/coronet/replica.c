@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The calls of coronet/replica.h, for both kinds of replica; replica_kind.h names the parts. */
 #include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/lib/coronet/settings_size.h"
 #include "rings/base/clock.h"
 
 #include <string.h>
@@ -14,11 +15,6 @@
 #define CATCH_UP_RATE_MIN 1000000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
-/** The size of the settings in programs that were built against 0.2.0 to 0.6.0 [bytes]. */
-#define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
-#define CONFIG_SIZE_0_3 offsetof(struct coronet_replica_config, digest)
-#define CONFIG_SIZE_0_4 (offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t))
-#define CONFIG_SIZE_0_6 offsetof(struct coronet_replica_config, no_reply_comparison)
 
 bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
 	const struct cn_replica_part parts[2])
@@ -161,21 +157,17 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	coronet_group_t group, const struct coronet_replica_config *config)
 {
 	struct cn_group *g = cn_group_get(group);
-	struct coronet_replica_config c = {0};
+	struct coronet_replica_config c;
 	struct cn_replica_base *r = NULL;
 	cs_error_t err;
 
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (config == NULL ||
-		(config->size != sizeof c && config->size != CONFIG_SIZE_0_2 &&
-			config->size != CONFIG_SIZE_0_3 && config->size != CONFIG_SIZE_0_4 &&
-			config->size != CONFIG_SIZE_0_6)) {
-		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
-			"The settings' `size` is not one that this library knows.");
+	if (config == NULL || config->size != sizeof c) {
+		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM, CN_SETTINGS_SIZE_FAULT);
 	}
-	memcpy(&c, config, config->size);
+	c = *config;
 	c.backlog = c.backlog != 0 ? c.backlog : DEFAULT_BACKLOG;
 	c.timeout_ms = c.timeout_ms != 0 ? c.timeout_ms : DEFAULT_TIMEOUT_MS;
 	c.retention = c.retention != 0 ? c.retention : DEFAULT_RETENTION;
@@ -322,10 +314,7 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 {
 	r->kind->describe(r, ret);
 	if (r->kind->error(r) == CS_OK && (r->detached || r->group->error != CS_OK)) {
-		bool too_old =
-			r->config.directory != NULL && r->rejoin_error == CS_ERR_NOT_SUPPORTED;
-
-		ret->base.reason = too_old ? CORONET_REASON_OLD_NODE : CORONET_REASON_NO_DAEMON;
+		ret->base.reason = CORONET_REASON_NO_DAEMON;
 	}
 }
 

@@ -408,9 +408,6 @@ static bool durable(
 	case CORONET_REASON_VERSION:
 		version_conflict(t, &r->config, s->conflict);
 		return false;
-	case CORONET_REASON_OLD_NODE:
-		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");
-		return false;
 	default:
 		return false;
 	}
@@ -425,6 +422,12 @@ void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable
 	buf[0] = '\0';
 	if (status->base.reason == CORONET_REASON_NO_DAEMON) {
 		no_daemon(t, r);
+	} else if (status->conflict.place == CN_VERSION_OF_PEER) {
+		add(t,
+			"The replica in process %" PRIu32 " on node %" PRIu32
+			" runs a Coronet that is too old. Upgrade all nodes and programs to 0.9.0 "
+			"first, or stop all nodes and upgrade them together.",
+			status->conflict.peer.pid, status->conflict.peer.node);
 	} else if (r->config.directory != NULL) {
 		/* A warning says all about CORONET_REASON_DIFFERS. */
 		if (status->warning != CN_WARNING_NONE && r->kind->error(r) == CS_OK) {

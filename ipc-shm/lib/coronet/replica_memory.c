@@ -101,6 +101,12 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 {
 	*ret = (struct cn_durable_status){.text = ""};
 	cn_replica_describe(const_protocol_of(r), &ret->base);
+	if (const_protocol_of(r)->error == CS_ERR_VERSION) {
+		ret->base.state = CORONET_REPLICA_WAITING;
+		ret->base.reason = CORONET_REASON_VERSION;
+		ret->conflict.place = CN_VERSION_OF_PEER;
+		ret->conflict.peer = const_protocol_of(r)->too_old;
+	}
 	ret->is_copy = ret->base.state == CORONET_REPLICA_READY ||
 		       ret->base.state == CORONET_REPLICA_NO_QUORUM;
 }

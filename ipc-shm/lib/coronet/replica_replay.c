@@ -3,33 +3,25 @@
 #include "ipc-shm/lib/coronet/group_handle.h"
 #include "ipc-shm/lib/coronet/replica_kind.h"
 #include "ipc-shm/lib/coronet/replica_reader.h"
+#include "ipc-shm/lib/coronet/settings_size.h"
 
 #include <coronet/replica_replay.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
-static struct cn_version_range range_of(const struct coronet_replica_config *config)
-{
-	return config->size > offsetof(struct coronet_replica_config, max_version)
-		       ? (struct cn_version_range){config->min_version, config->max_version}
-		       : (struct cn_version_range){0};
-}
-
 /** @return whether the program has this version; if not, the directory's text says so */
 static bool has_version(struct cn_offline *dir, const struct coronet_replica_config *config,
 	uint64_t index, uint64_t version)
 {
-	const struct cn_version_range range = range_of(config);
-
-	if (version >= range.min && version <= range.max) {
+	if (version >= config->min_version && version <= config->max_version) {
 		return true;
 	}
 	(void)snprintf(dir->text, sizeof dir->text,
 		"%s: index %" PRIu64 " has version %" PRIu64
 		", and this program implements %" PRIu32 " to %" PRIu32
 		"; use one that has that version",
-		config->directory, index, version, range.min, range.max);
+		config->directory, index, version, config->min_version, config->max_version);
 	return false;
 }
 
@@ -43,7 +35,7 @@ static bool skips_old_rules(struct cn_offline *dir, const struct coronet_replica
 		(snapshot->flags & CN_SNAPSHOT_EXTERNAL)) {
 		return false;
 	}
-	for (uint64_t i = 1; version < range_of(config).min && i <= snapshot->point.index; i++) {
+	for (uint64_t i = 1; version < config->min_version && i <= snapshot->point.index; i++) {
 		const struct cn_entry *entry = cn_offline_entry(dir, i);
 		struct coronet_write write;
 
@@ -91,8 +83,7 @@ static cs_error_t restore(struct cn_replica_reader *r, const struct coronet_repl
 static cs_error_t adopt_sessions(
 	struct cn_replica_reader *r, const struct coronet_replica_config *config)
 {
-	if (config->size < offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t) ||
-		config->sessions == NULL || config->sessions_len == 0 || config->state_index == 0) {
+	if (config->sessions == NULL || config->sessions_len == 0 || config->state_index == 0) {
 		return CS_OK;
 	}
 	if (!cn_sessions_load(&r->sessions, config->sessions, config->sessions_len) ||
@@ -124,14 +115,6 @@ static cs_error_t apply(struct cn_replica_reader *r, const struct coronet_replic
 		if (fate == CN_FATE_VOID || !cn_service_write_of(entry, &write)) {
 			continue;
 		}
-		if (write.kind != CORONET_WRITE_PLAIN &&
-			config->size <= offsetof(struct coronet_replica_config, service)) {
-			(void)snprintf(r->dir->text, sizeof r->dir->text,
-				"%s: entry %" PRIu64
-				" is of a kind that is newer than this program",
-				config->directory, index);
-			return CS_ERR_NOT_SUPPORTED;
-		}
 		if (fate == CN_FATE_UNKNOWN) {
 			(void)snprintf(r->dir->text, sizeof r->dir->text,
 				"%s: it does not tell whether entry %" PRIu64
@@ -140,7 +123,7 @@ static cs_error_t apply(struct cn_replica_reader *r, const struct coronet_replic
 				config->directory, index);
 			return CS_ERR_NOT_EXIST;
 		}
-		if (r->lacks_versions && range_of(config).max != 0) {
+		if (r->lacks_versions && config->max_version != 0) {
 			(void)snprintf(r->dir->text, sizeof r->dir->text,
 				"%s: it does not tell the version of entry %" PRIu64
 				" since its recovery; give `sessions`",
@@ -202,13 +185,13 @@ static cs_error_t replay(
 CN_PUBLIC cs_error_t coronet_replica_replay(
 	const struct coronet_replica_config *config, uint64_t last, char *why, size_t why_len)
 {
-	struct cn_offline dir = {
-		.text = "size, directory, apply() or a restore callback is missing"};
+	struct cn_offline dir = {.text = "directory, apply() or a restore callback is missing"};
 	cs_error_t err = CS_ERR_INVALID_PARAM;
 
-	if (config != NULL && config->size >= offsetof(struct coronet_replica_config, retention) &&
-		config->directory != NULL && config->apply != NULL &&
-		(config->restore_begin == NULL) == (config->restore_chunk == NULL)) {
+	if (config == NULL || config->size < sizeof *config) {
+		(void)snprintf(dir.text, sizeof dir.text, CN_SETTINGS_SIZE_FAULT);
+	} else if (config->directory != NULL && config->apply != NULL &&
+		   (config->restore_begin == NULL) == (config->restore_chunk == NULL)) {
 		const int rc = cn_offline_open(
 			config->directory, &(struct cn_store_options){.read_only = true}, &dir);
 

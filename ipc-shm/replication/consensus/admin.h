@@ -40,8 +40,7 @@ enum cn_durable_outcome {
 	CN_DURABLE_ABSENT,      /**< add: no replica with that id follows the group; start it */
 	CN_DURABLE_CATCHING_UP, /**< add: that replica is at `index` of `committed` */
 	CN_DURABLE_NO_MAJORITY, /**< too few of the new set are running and sound */
-	CN_DURABLE_LIMIT,       /**< the set would be empty, or larger than CN_VOTERS_MAX */
-	CN_DURABLE_OLD_RELEASE  /**< add: that replica cannot follow a group that is upgraded */
+	CN_DURABLE_LIMIT        /**< the set would be empty, or larger than CN_VOTERS_MAX */
 };
 
 struct cn_durable_reply {

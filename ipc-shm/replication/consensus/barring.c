@@ -74,7 +74,7 @@ enum cn_outvoted cn_barring_next(const struct cn_barring_facts *f, enum cn_outvo
 
 /**
  * Findings of different times can add up to more than half of the voters: a check compares part by
- * part, voters are removed, and release 0.6.0 has marked healthy replicas. Barring them all would
+ * part, voters are removed, and stored findings outlast their cause. Barring them all would
  * leave a majority in which nobody serves or gives a snapshot. Then none is barred. Exactly half
  * may be, since every majority is larger.
  */

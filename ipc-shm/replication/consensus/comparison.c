@@ -84,18 +84,6 @@ void cn_comparison_message(struct cn_comparison *c, const void *data, size_t len
 	}
 }
 
-void cn_comparison_report(struct cn_comparison *c, const void *data, size_t len)
-{
-	struct cn_replica_report report;
-	struct cn_compared *r;
-
-	if (c->phase <= CN_COMPARISON_COLLECTING && cn_replica_report_decode(data, len, &report) &&
-		report.durable && report.id != 0 && report.clock_ns == 0 &&
-		(r = enter(c, report.id)) != NULL) {
-		r->omission = CN_OMISSION_OLD;
-	}
-}
-
 static bool may_retry(const struct cn_comparison *c, cn_ns now)
 {
 	return now < c->began_at + c->timeout / 2;

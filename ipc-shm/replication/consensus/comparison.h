@@ -19,7 +19,6 @@ enum cn_omission {
 	CN_OMISSION_FAILED = CN_DIGEST_FAILED,
 	CN_OMISSION_SILENT,
 	CN_OMISSION_ABSENT,
-	CN_OMISSION_OLD,     /**< its library is that of release 0.3.0 */
 	CN_OMISSION_STARTED, /**< during the check; or two processes have its id */
 	CN_OMISSION_TOO_FEW, /**< no second digest, or none that a majority has */
 	CN_OMISSION_N
@@ -68,9 +67,6 @@ struct cn_comparison {
 
 /** An untrusted ordered message of CN_DURABLE_KIND, own or not, aligned to 8. @role owner */
 void cn_comparison_message(struct cn_comparison *c, const void *data, size_t len);
-
-/** An untrusted report. It shows a replica of release 0.3.0, which never replies. @role owner */
-void cn_comparison_report(struct cn_comparison *c, const void *data, size_t len);
 
 /** A member has left the group, maybe without its reply. @role owner */
 void cn_comparison_member_left(struct cn_comparison *c, cn_ns now);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The messages of `coronet replica check`. Replicas of release 0.3.0 count and drop them. */
+/* The messages of `coronet replica check`. */
 #ifndef CN_DURABLE_DIGEST_WIRE_H
 #define CN_DURABLE_DIGEST_WIRE_H
 

@@ -130,8 +130,7 @@ struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_d
 		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
 			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0) |
 			 (cn_durable_offers_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0) |
-			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0) |
-			 CN_DURABLE_HAS_UPGRADES | CN_DURABLE_HAS_FITNESS,
+			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0) | CN_DURABLE_REQUIRED,
 		.id = d->log.state.replica,
 		.incarnation = d->host.incarnation};
 

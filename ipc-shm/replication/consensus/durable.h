@@ -50,15 +50,17 @@ struct cn_version_range {
 	uint32_t min, max;
 };
 
-/** Where a replica has met a version outside its program's range. */
+/** Where a replica has met a version outside its program's range, or a library that is too old. */
 struct cn_version_conflict {
 	enum cn_version_place {
 		CN_VERSION_OF_GROUP,
 		CN_VERSION_OF_LOG,
 		CN_VERSION_OF_SNAPSHOT,
-		CN_VERSION_OF_FOUNDER /**< the highest version of one; another lacks it */
+		CN_VERSION_OF_FOUNDER, /**< the highest version of one; another lacks it */
+		CN_VERSION_OF_PEER     /**< the library of `peer` */
 	} place;
 	uint32_t version;
+	struct coronet_member peer;
 };
 
 /** All that a status, a report or a sentence about a replica needs. */

@@ -96,10 +96,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	}
 }
 
-/**
- * Ranks a process that has been ready before one that has not, and then the later log first.
- * Release 0.3.0 sends the time of its start instead, which lies between those two classes.
- */
+/** Ranks a process that has been ready before one that has not, and then the later log first. */
 static uint64_t own_rank(const struct cn_durable *d)
 {
 	const uint64_t epoch_max = ((uint64_t)1 << RANK_EPOCH_BITS) - 1;

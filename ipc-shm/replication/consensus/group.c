@@ -148,6 +148,16 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		}
 		return false;
 	}
+	/*
+	 * Such a peer lacks rules that this replica relies on. Ignoring it is not safe either,
+	 * because all replicas must decide an election from the same answers.
+	 */
+	if ((header->flags & CN_DURABLE_REQUIRED) != CN_DURABLE_REQUIRED) {
+		d->versions.conflict =
+			(struct cn_version_conflict){.place = CN_VERSION_OF_PEER, .peer = sender};
+		cn_durable_fail(d, CORONET_REASON_VERSION, "");
+		return false;
+	}
 	/* The message counts even without an entry: all replicas must number it alike. */
 	p = enter(d, sender, header->id, header->incarnation);
 	if (p != NULL) {
@@ -156,8 +166,6 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		p->has_history = (header->flags & CN_DURABLE_HAS_HISTORY) != 0;
 		p->has_datagrams = (header->flags & CN_DURABLE_HAS_DATAGRAMS) != 0;
 		p->has_service = (header->flags & CN_DURABLE_HAS_SERVICE) != 0;
-		p->has_upgrades = (header->flags & CN_DURABLE_HAS_UPGRADES) != 0;
-		p->has_fitness = (header->flags & CN_DURABLE_HAS_FITNESS) != 0;
 	}
 	return true;
 }

@@ -21,8 +21,7 @@ _Static_assert(sizeof(struct cn_stored_past) == CN_STORE_PAST_LEN, "layout on di
 
 /* The state file. */
 
-/** A recovery begins another history, and one by an earlier release leaves these bytes as they are.
- */
+/** A recovery begins another history, and a state file may still have the former one's bytes. */
 static void follow_group(struct cn_durable *d)
 {
 	const uint64_t *id = d->log.state.group;

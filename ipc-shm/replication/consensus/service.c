@@ -2,9 +2,8 @@
 /*
  * When sessions begin, and how they go along with the program's state.
  *
- * Release 0.3.0 would skip an entry of sessions, and so number an epoch differently. The first such
- * entry therefore comes from a proposal which that release refuses. In later epochs it is harmless:
- * it can fetch neither that entry nor a snapshot behind it, and so logs nothing more.
+ * They begin with the second entry of an epoch, which a PROPOSE_SERVICE calls for once all voters
+ * run with `service`. A program without it ends at that entry.
  */
 #include "ipc-shm/replication/consensus/service.h"
 
@@ -199,12 +198,9 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 
 	if (r == NULL) {
 		return p != NULL && cn_durable_is_voter(&d->history.voters, p->id) &&
-		       (!p->has_fitness || cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE));
+		       cn_durable_peer_is_fit(d, p, CN_DUTY_SERVE);
 	}
-	/*
-	 * The reason decides, since release 0.5.0 serves although it differs. A report's age is
-	 * measured by the own reports, which a ring that stands still holds too.
-	 */
+	/* A report's age is measured by the own reports, which a stalled ring holds back too. */
 	return (r->is_copy || r->has_clients) && r->reason != CORONET_REASON_DIFFERS &&
 	       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 }

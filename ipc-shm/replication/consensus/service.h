@@ -58,10 +58,9 @@ struct cn_sessions *cn_durable_sessions(struct cn_durable *d);
 CN_MUST_CHECK cs_error_t cn_durable_save_sessions(struct cn_durable *d, struct cn_buffer *ret);
 
 /**
- * Has identities begin by themselves, once all voters take part in an epoch and no replica in the
- * view runs release 0.4.0. Call it before the first tick, so that a new group has them at once.
- * cn_sessions_has_identities() tells when they have begun; an upgrade of the logic begins them too.
- * From then on the replicas and followers of 0.4.0 are kept out.
+ * Has identities begin by themselves, once all voters take part in an epoch. Call it before the
+ * first tick, so that a new group has them at once. cn_sessions_has_identities() tells when they
+ * have begun; an upgrade of the logic begins them too.
  *
  * @role owner
  */

@@ -218,7 +218,7 @@ static bool is_pending(const struct cn_durable *d, const struct cn_barring_facts
 	}
 	for (const struct cn_durable_peer *p = d->group.peers;
 		p < d->group.peers + d->group.n_peers; p++) {
-		if (p->has_upgrades && p->has_service && cn_durable_is_voter(voters, p->id) &&
+		if (p->has_service && cn_durable_is_voter(voters, p->id) &&
 			!is_settled(&d->spans, p->id)) {
 			return true;
 		}

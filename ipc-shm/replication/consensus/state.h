@@ -26,8 +26,6 @@ struct cn_durable_peer {
 	bool has_history;   /**< by the last of those */
 	bool has_datagrams; /**< likewise, or else by its record */
 	bool has_service;   /**< by that message */
-	bool has_upgrades;  /**< likewise */
-	bool has_fitness;   /**< likewise */
 	struct cn_durable_record record;
 	uint64_t trust_nonce; /**< nonce of a request to trust this peer, until it answers; or 0 */
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Raises the version of a service's logic, or lets identities begin. Either is the second entry of
- * an epoch whose proposal release 0.4.0 refuses. That release can fetch neither the entry nor a
- * snapshot behind it, and so logs nothing more.
+ * an ordered epoch, which a PROPOSE_UPGRADE begins.
  *
  * The voters' answers carry their ranges, and the election waits for all of them. So each replica
  * decides alike, and by the programs that run at that moment.
@@ -34,17 +33,6 @@ void cn_durable_want_identities(struct cn_durable *d)
 
 /* The proposal. */
 
-/** @return the id of a peer that would refuse the proposal, or 0 */
-static uint32_t old_peer(const struct cn_durable *d)
-{
-	for (uint32_t i = 0; i < d->group.n_peers; i++) {
-		if (d->group.peers[i].spoke && !d->group.peers[i].has_upgrades) {
-			return d->group.peers[i].id;
-		}
-	}
-	return 0;
-}
-
 /** @return the id of a voter whose answer the election might wait for in vain, or 0 */
 static uint32_t absent_voter(const struct cn_durable *d)
 {
@@ -75,7 +63,7 @@ bool cn_durable_plan_upgrade(
 		.from = version,
 		.to = version,
 		.flags = lacks_identities(d) ? CN_UPGRADE_IDENTITIES : 0};
-	if (old_peer(d) != 0 || !(begins_service || cn_durable_epoch_is(d, v->proposed_in))) {
+	if (!begins_service && !cn_durable_epoch_is(d, v->proposed_in)) {
 		return false;
 	}
 	if (begins_service) {
@@ -169,8 +157,8 @@ bool cn_durable_decide_upgrade(struct cn_durable *d, const struct cn_log_point *
 		.begins = (plan->flags & CN_UPGRADE_BEGINS) != 0,
 		.version = needs_ranges(plan) ? judge_ranges(d, voters, &lacking) : plan->from};
 	if (lacking != NULL && (plan->flags & CN_UPGRADE_BEGINS)) {
-		v->conflict =
-			(struct cn_version_conflict){CN_VERSION_OF_FOUNDER, lacking->range.max};
+		v->conflict = (struct cn_version_conflict){
+			.place = CN_VERSION_OF_FOUNDER, .version = lacking->range.max};
 		cn_durable_fail(d, CORONET_REASON_VERSION, "");
 	}
 	if (plan->nonce == v->upgrade.nonce && v->upgrade.outcome == CN_UPGRADE_UNDER_WAY) {
@@ -210,8 +198,6 @@ static uint32_t pursue(struct cn_durable *d)
 		finish(d, CN_UPGRADE_DONE, 0);
 	} else if (!cn_sessions_begun(&d->service.sessions)) {
 		finish(d, CN_UPGRADE_NO_SESSIONS, 0);
-	} else if (old_peer(d) != 0) {
-		finish(d, CN_UPGRADE_OLD_RELEASE, old_peer(d));
 	} else if (absent_voter(d) != 0) {
 		return absent_voter(d);
 	} else {
@@ -228,8 +214,7 @@ void cn_durable_upgrade_tick(struct cn_durable *d)
 	if (cn_version_request_is_open(d, &v->upgrade)) {
 		absent = cn_durable_has_opening(d) ? pursue(d) : 0;
 	} else if (lacks_identities(d) && cn_durable_has_opening(d) &&
-		   cn_sessions_begun(&d->service.sessions) && old_peer(d) == 0 &&
-		   absent_voter(d) == 0) {
+		   cn_sessions_begun(&d->service.sessions) && absent_voter(d) == 0) {
 		call_election(d);
 	}
 	if (v->upgrade.reply_is_due) {

@@ -19,14 +19,14 @@ struct cn_upgrade_plan {
 	uint64_t flags; /**< enum cn_upgrade_flag */
 };
 
+/** The numbers travel. */
 enum cn_upgrade_outcome {
 	CN_UPGRADE_DONE = 1,
 	CN_UPGRADE_UNDER_WAY,
 	CN_UPGRADE_ABSENT, /**< an upgrade waits: voter `id` does not take part in the epoch */
 	/* An upgrade is refused. */
 	CN_UPGRADE_NO_SESSIONS, /**< the group is no service, or its sessions have not begun */
-	CN_UPGRADE_OLD_RELEASE, /**< replica `id` runs release 0.4.0 or earlier */
-	CN_UPGRADE_LACKING,     /**< voter `id` implements only `range` */
+	CN_UPGRADE_LACKING = 6, /**< voter `id` implements only `range` */
 	/* A snapshot waits. */
 	CN_UPGRADE_UNSTORED, /**< for coronet_replica_stored() */
 	CN_UPGRADE_FAILING,  /**< it has failed, and is tried again */

@@ -9,7 +9,8 @@ bool cn_durable_expect_version(struct cn_durable *d, uint64_t version, enum cn_v
 {
 	if ((version < d->config.min_version || version > d->config.max_version) &&
 		cn_durable_alive(d)) {
-		d->versions.conflict = (struct cn_version_conflict){place, (uint32_t)version};
+		d->versions.conflict =
+			(struct cn_version_conflict){.place = place, .version = (uint32_t)version};
 		cn_durable_fail(d, CORONET_REASON_VERSION, "");
 	}
 	return cn_durable_alive(d);

@@ -108,19 +108,6 @@ static bool progress_of(const struct cn_durable *d, uint32_t id, uint64_t *ret)
 	return found;
 }
 
-/** @return whether the replica with this id runs a release that cannot follow the group */
-static bool is_kept_out(const struct cn_durable *d, uint32_t id)
-{
-	for (uint32_t i = 0; i < d->group.n_peers; i++) {
-		const struct cn_durable_peer *p = &d->group.peers[i];
-
-		if (p->id == id && p->spoke && !p->has_upgrades) {
-			return cn_sessions_upgraded(&d->service.sessions);
-		}
-	}
-	return false;
-}
-
 /** Whether a majority of this set keeps up, and has logged this index. */
 static bool majority_has(const struct cn_durable *d, const struct cn_voters *voters, uint64_t index)
 {
@@ -148,9 +135,6 @@ static enum cn_durable_outcome judge(
 
 		if (!progress_of(d, request->id, ret_index)) {
 			return CN_DURABLE_ABSENT;
-		}
-		if (is_kept_out(d, request->id)) {
-			return CN_DURABLE_OLD_RELEASE;
 		}
 		if (r == NULL || !cn_durable_version_suits(d, r) ||
 			*ret_index < CN_MAX(d->config_request.commit, d->history.base.index + 1)) {

@@ -193,8 +193,7 @@ static bool valid_body(const struct cn_durable_msg *m)
 		       m->upgrade_reply.outcome < CN_UPGRADE_N_OUTCOMES;
 	case CN_DURABLE_REPLY:
 		return m->len == 0 && valid_voters(&m->reply.voters, 1) &&
-		       m->reply.outcome >= CN_DURABLE_DONE &&
-		       m->reply.outcome <= CN_DURABLE_OLD_RELEASE;
+		       m->reply.outcome >= CN_DURABLE_DONE && m->reply.outcome <= CN_DURABLE_LIMIT;
 	case CN_DURABLE_DIGEST:
 		return m->len == 0 && valid_digest(&m->digest);
 	case CN_DURABLE_VERDICTS:
@@ -224,11 +223,10 @@ bool cn_durable_record_decode(const void *data, size_t len, struct cn_durable_re
 {
 	struct cn_rd r = cn_rd_init(data, len, false);
 
-	*ret = (struct cn_durable_record){0};
-	cn_rd_copy(&r, ret,
-		len >= sizeof *ret ? sizeof *ret : offsetof(struct cn_durable_record, serial));
-	return ret->magic == CN_DURABLE_MAGIC && ret->id != 0 && ret->incarnation != 0 &&
-	       valid_number(ret->epoch) && ret->logged < CN_DURABLE_NUMBER_END;
+	cn_rd_copy(&r, ret, sizeof *ret);
+	return cn_rd_ok(&r) && ret->magic == CN_DURABLE_MAGIC && ret->id != 0 &&
+	       ret->incarnation != 0 && valid_number(ret->epoch) &&
+	       ret->logged < CN_DURABLE_NUMBER_END;
 }
 
 size_t cn_durable_request_encode(const struct cn_durable_request *request, void *buf)

@@ -35,10 +35,10 @@ enum cn_durable_kind {
 	CN_DURABLE_CHECK, /**< from any member, as REQUEST */
 	CN_DURABLE_DIGEST,
 	CN_DURABLE_VERDICTS, /**< from a replica; or with the id 0, and a nonce as incarnation */
-	CN_DURABLE_PROPOSE_DIRECT, /**< release 0.3.0 refuses it, and so stays out of the epoch */
+	CN_DURABLE_PROPOSE_DIRECT,
 	CN_DURABLE_POSITION,
 	CN_DURABLE_PROPOSE_SERVICE, /**< of an ordered epoch whose second entry begins sessions */
-	CN_DURABLE_PROPOSE_UPGRADE, /**< likewise, for an upgrade; release 0.4.0 refuses it */
+	CN_DURABLE_PROPOSE_UPGRADE, /**< likewise, for an upgrade */
 	CN_DURABLE_UPGRADE_REPLY,
 	CN_DURABLE_N_KINDS
 };
@@ -61,8 +61,8 @@ enum cn_durable_sender_flag {
 	CN_DURABLE_SERVING = 2,       /**< the sender's epoch has committed its first entry */
 	CN_DURABLE_HAS_DATAGRAMS = 4, /**< the sender can take part in direct epochs */
 	CN_DURABLE_HAS_SERVICE = 8,   /**< its program knows sessions and timers */
-	CN_DURABLE_HAS_UPGRADES = 16, /**< its library knows versions and identities */
-	CN_DURABLE_HAS_FITNESS = 32   /**< it stops serving when it differs */
+	/** Two bits that every replica sends. A peer without them is too old to work with. */
+	CN_DURABLE_REQUIRED = 16 | 32
 };
 
 struct cn_durable_header {
@@ -201,8 +201,7 @@ struct cn_durable_record {
 	uint64_t epoch;
 	uint64_t proposer; /**< of that epoch; another group may have one of the same number */
 	uint64_t logged;
-	uint64_t n_reads; /**< READ messages of the epoch that it saw before any later promise */
-	/* A record of release 0.3.0 ends here. */
+	uint64_t n_reads;  /**< READ messages of the epoch that it saw before any later promise */
 	uint64_t serial;   /**< records also travel in ACKs, and so overtake each other */
 	uint32_t n_served; /**< messages to peers that catch up; the others do not see those */
 	uint32_t flags;    /**< enum cn_durable_record_flag */

@@ -44,7 +44,6 @@ void cn_replica_init(struct cn_replica *r, const struct coronet_replica_config *
 		.own = {.replicas = config->replicas,
 			.voter = config->bootstrap,
 			.complete = true,
-			.after_0_2 = true,
 			.backlog = config->backlog,
 			.held.index = config->state_index}};
 }

@@ -85,7 +85,8 @@ struct cn_replica {
 	struct cn_replica_host host;
 	cn_ns now;
 	cn_ns timeout;
-	cs_error_t error; /**< once it is not CS_OK, nothing happens any more */
+	cs_error_t error;              /**< once it is not CS_OK, nothing happens any more */
+	struct coronet_member too_old; /**< the peer that has caused CS_ERR_VERSION */
 	uint64_t n_refused, n_restarts, n_rollbacks;
 
 	struct {

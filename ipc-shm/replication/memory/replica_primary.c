@@ -281,8 +281,8 @@ static bool majority_remembers(const struct cn_replica *r)
 
 /**
  * A minority of survivors may have been cut off long before the others restarted. A state that a
- * program has brought along then wins if it has more writes. All must elect alike, so this rule
- * rests while a replica of release 0.2.0 takes part.
+ * program has brought along then wins if it has more writes. The rule rests beside a replica with
+ * neither a vote nor a state: 0.9.0 elects in that way, and all must elect alike.
  */
 static const struct cn_replica_status *or_longer_brought(
 	const struct cn_replica *r, const struct cn_replica_status *survivor)
@@ -295,7 +295,7 @@ static const struct cn_replica_status *or_longer_brought(
 		if (!takes_part(r, &r->peers[i])) {
 			continue;
 		}
-		if (!s->after_0_2) {
+		if (!s->voter && !s->complete) {
 			return survivor;
 		}
 		if (s->complete && s->held.ring == 0 && s->held.index > best->held.index) {
@@ -394,6 +394,12 @@ static bool on_status(
 	struct cn_replica_peer *p = add_peer(r, e->sender);
 
 	if (p == NULL || p->member || p->reported) {
+		return false;
+	}
+	/* Such a peer elects by other rules, and all must elect alike. */
+	if (s->is_too_old) {
+		r->too_old = e->sender;
+		cn_replica_fail(r, CS_ERR_VERSION);
 		return false;
 	}
 	p->reported = true;

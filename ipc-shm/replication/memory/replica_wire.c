@@ -6,8 +6,8 @@
 
 #define MAGIC         0xC052u
 #define MAGIC_SWAPPED 0x52C0u
-/** In the place of a lineage: there is none, but the sender's release has them. */
-#define AFTER_0_2 2u
+/** In the place of a lineage: there is none. */
+#define NO_LINEAGE 2u
 
 static void put_version(struct cn_wr *w, const struct cn_replica_version *v)
 {
@@ -41,11 +41,9 @@ static bool get_flag(struct cn_rd *r, uint32_t *lineage)
 
 static void put_status(struct cn_wr *w, const struct cn_replica_status *s)
 {
-	uint32_t release = s->after_0_2 ? AFTER_0_2 : 0;
-
 	cn_wr_u32(w, s->replicas);
-	put_flag(w, s->voter, release);
-	put_flag(w, s->complete, s->lineage != 0 ? s->lineage : release);
+	put_flag(w, s->voter, NO_LINEAGE);
+	put_flag(w, s->complete, s->lineage != 0 ? s->lineage : NO_LINEAGE);
 	cn_wr_u64(w, s->backlog);
 	put_version(w, &s->seen);
 	put_version(w, &s->held);
@@ -59,7 +57,7 @@ static bool get_status(struct cn_rd *r, struct cn_replica_status *ret)
 	ret->voter = get_flag(r, &word);
 	ret->complete = get_flag(r, &word);
 	ret->lineage = word % 2 != 0 ? word : 0;
-	ret->after_0_2 = word != 0;
+	ret->is_too_old = (ret->voter || ret->complete) && word == 0;
 	ret->backlog = cn_rd_u64(r);
 	get_version(r, &ret->seen);
 	get_version(r, &ret->held);

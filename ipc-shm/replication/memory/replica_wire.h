@@ -4,9 +4,8 @@
  * sender's byte order (16 bits), the kind (16 bits), and 32 bits of zero. The fields follow as
  * listed, a flag as 32 bits. Writes are plain messages of the group, and have no header.
  *
- * A lineage travels in the upper 31 bits of a flag that is set (`complete`, `current`), because
- * release 0.2.0 refuses longer messages and reads any value but 0 as true. Lineages are odd, so a
- * STATUS shows a later release by an even number in that place, and in the upper bits of `voter`.
+ * A lineage travels in the upper 31 bits of a flag that is set (`complete`, `current`). Lineages
+ * are odd. A STATUS without one has a 2 in that place, and always in the upper bits of `voter`.
  */
 #ifndef CN_REPLICA_WIRE_H
 #define CN_REPLICA_WIRE_H
@@ -49,7 +48,7 @@ struct cn_replica_status {
 	 * writes, so that a replica that returns can tell. 0: unknown.
 	 */
 	uint32_t lineage;
-	bool after_0_2; /**< the sender knows the rules of election that release 0.2.0 lacks */
+	bool is_too_old; /**< received: a flag is set without those upper bits */
 };
 
 /** The history at the view's first STATUS, and the members. */

@@ -72,8 +72,7 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 			VERDICT(CS_ERR_ACCESS, "the certificate would pass as the replica's, or is "
 					       "a CA; it needs just clientAuth and CA:FALSE"),
 		[CN_GOODBYE_IDENTITIES_NOT_BEGUN] = VERDICT(CS_ERR_TRY_AGAIN,
-			"sessions with certificates begin only when all voters run, and no replica "
-			"has release 0.4.0"),
+			"sessions with certificates begin only when all voters run"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];

@@ -46,7 +46,7 @@ static void answer(struct cn_server *s, const struct cn_session_list_request *re
 	page->type = CN_SESSION_LIST_PAGE;
 	page->revokes = cn_sessions_has_identities(s->sessions);
 	page->nonce = request->nonce;
-	/* A replica of release 0.4.0 knows no revocation, and may still take part. */
+	/* The log of a group without identities takes no revocation. */
 	if (doomed != NULL) {
 		(void)cn_server_end_session(s, doomed,
 			page->revokes ? CORONET_SESSION_REVOKED : CORONET_SESSION_EXPIRED);

@@ -9,7 +9,7 @@
 
 #include <xxhash.h>
 
-/* A group keeps the first version while release 0.4.0 can take part. */
+/* A group keeps the first version until it has versions or identities. */
 #define IMAGE_FIRST    1u
 #define IMAGE_UPGRADED 2u
 

@@ -80,7 +80,7 @@ const struct cn_service_identity *cn_service_identity_of(const struct cn_entry *
 
 /**
  * @param len of the data behind the operation [bytes]
- * @return whether the operation needs cn_sessions_has_identities(): release 0.4.0 would skip it
+ * @return whether the operation needs cn_sessions_has_identities()
  * @role any
  */
 static inline bool cn_service_op_needs_identities(const struct cn_service_op *op, size_t len)

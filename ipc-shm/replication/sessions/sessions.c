@@ -237,7 +237,10 @@ static enum cn_sessions_outcome attach(
 	if (outcome != CN_OUTCOME_APPLIED) {
 		return outcome;
 	}
-	/* A renamed session would hide another identity's. Release 0.4.0 takes the new name. */
+	/*
+	 * A renamed session would hide another identity's. Without identities it takes the new
+	 * name, and stored logs must replay to the same state.
+	 */
 	if (s != NULL && cn_sessions_has_identities(all)) {
 		memcpy(claimed.name, s->state.attach.name, sizeof claimed.name);
 	}

@@ -103,7 +103,7 @@ struct cn_sessions {
 	struct cn_buffer table;  /**< pointers to the sessions, by ascending id */
 	struct cn_buffer timers; /**< a binary heap of struct cn_service_timer */
 	struct cn_buffer voids;  /**< struct cn_index_range, ascending */
-	/** Of struct cn_version_start, ascending. Empty while release 0.4.0 can take part. */
+	/** Of struct cn_version_start, ascending. Empty until the first upgrade. */
 	struct cn_buffer upgrades;
 	uint32_t version;                 /**< of the last of them, or 0 */
 	size_t unread_len;                /**< of all sessions [bytes] */

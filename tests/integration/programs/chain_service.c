@@ -227,9 +227,7 @@ int main(int argc, char **argv)
 	rules = number_of("rules");
 	timer_ms = number_of("timer_ms");
 	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;
-#ifndef WITH_OLD_HEADERS /* tests/compat builds this file with those of release 0.5.0 too. */
 	config.no_reply_comparison = number_of("uncompared") != 0;
-#endif
 	n_chunks = CHUNKS + (number_of("ballast") << 20) / CORONET_CHUNK_MAX;
 	config.min_version = (uint32_t)number_of("min_version");
 	config.max_version = (uint32_t)number_of("max_version");

@@ -5,9 +5,10 @@
  *     client_probe NAME=VALUE...
  *
  * The names are to (addresses), key, cert, private_key, ca, group, name, resume, read_only,
- * timeout_ms (of the session), failover_ms and connect_ms. The commands are call, "query COUNT",
- * "follow [POSITION]", which prints each write's position, why and threads. An error is printed
- * with its sentence. It disconnects in an exit handler that is older than the client.
+ * timeout_ms (of the session), failover_ms, connect_ms and shorter_by (of the settings' size). The
+ * commands are call, "query COUNT", "follow [POSITION]", which prints each write's position, why
+ * and threads. An error is printed with its sentence. It disconnects in an exit handler that is
+ * older than the client.
  */
 #include "tests/integration/programs/ledger_options.h"
 
@@ -85,14 +86,10 @@ int main(int argc, char **argv)
 {
 	struct coronet_client_config config;
 	char why[1024];
-	bool is_new;
 	cs_error_t rc;
 
 	options = argv + (argc != 0);
-	is_new = text("group") != NULL || text("cert") != NULL;
-	config = (struct coronet_client_config){
-		/* Without a group or a certificate, the settings are those of release 0.4.0. */
-		.size = is_new ? sizeof config : offsetof(struct coronet_client_config, group),
+	config = (struct coronet_client_config){.size = sizeof config - number_of("shorter_by"),
 		.addresses = text("to"),
 		.key_file = text("key"),
 		.cert_file = text("cert"),
@@ -104,7 +101,7 @@ int main(int argc, char **argv)
 		.session_timeout_ms = (uint32_t)number_of("timeout_ms"),
 		.failover_ms = (uint32_t)number_of("failover_ms"),
 		.connect_timeout_ms = (uint32_t)number_of("connect_ms"),
-		.group = is_new ? text("group") : "beyond the size"};
+		.group = text("group")};
 	if (setvbuf(stdin, NULL, _IONBF, 0) != 0 || setvbuf(stdout, NULL, _IOLBF, 0) != 0 ||
 		atexit(disconnect) != 0) {
 		return 1;

@@ -164,8 +164,10 @@ static void bad_settings(void)
 	refused(c[6], CS_ERR_INVALID_PARAM, "`no_sync`");
 	EXPECT(coronet_replica_read(group, NULL), CS_ERR_BAD_OPERATION);
 
-	/* A program of release 0.2.0 has something else behind its shorter settings. */
-	c[3].size = offsetof(struct coronet_replica_config, directory);
+	c[5].size = offsetof(struct coronet_replica_config, no_reply_comparison);
+	refused(c[5], CS_ERR_INVALID_PARAM, "rebuild the program");
+
+	c[3].directory = NULL;
 	EXPECT(coronet_replicate(group, &c[3]), CS_OK);
 	EXPECT(coronet_replica_read(group, NULL), CS_ERR_BAD_OPERATION);
 	EXPECT(coronet_replica_stored(group, 0), CS_ERR_BAD_OPERATION);

@@ -7,6 +7,8 @@
  *   publish N     publishes the next N numbers, one after the other
  *   sessions N    adds so many sessions and clients to its report
  *   send N LEN    sends N messages
+ *   raw KIND BYTE...
+ *                 sends one message of a layer's kind
  *   direct N LEN [NODE]
  *                 sends N datagrams to all other members, or to those of a node; LEN 0: the
  * longest. In the status, dN counts those that came from node N report STATE IS_COPY ID REPLICAS
@@ -230,12 +232,29 @@ static void set_report(char *rest)
 	report.loaded = report.state == CN_REPLICA_REPORT_LOADING ? 300000000 : 0;
 	report.disk_bytes = report.durable ? 128 * report.index : 0;
 	report.disk_free = report.durable ? 50000000000 : 0;
-	report.clock_ns = report.durable; /* any but 0, which stands for release 0.3.0 */
+	report.clock_ns = report.durable; /* a durable replica always has a clock */
 	for (uint32_t i = 0; i < report.replicas; i++) {
 		report.voters[i] = i + 1;
 	}
 	(void)snprintf(report.why, sizeof report.why, "%s", rest + strspn(rest, " "));
 	report.reason = report.why[0] != '\0';
+}
+
+static bool send_raw(char *rest)
+{
+	const uint8_t kind = (uint8_t)number(&rest);
+	uint8_t bytes[128];
+	size_t len = 0;
+	void *buf;
+
+	while (*rest != '\0' && len < sizeof bytes) {
+		bytes[len++] = (uint8_t)number(&rest);
+	}
+	if (cn_group_claim(group, kind, len, &buf) != CS_OK) {
+		return false;
+	}
+	memcpy(buf, bytes, len);
+	return cn_group_commit(group, len, CORONET_AGREED) == CS_OK;
 }
 
 /** The test sends the next command only after the answer, so one read has one line. */
@@ -258,6 +277,10 @@ static bool obey(void)
 		burst.left += number(&rest);
 		burst.len = number(&rest);
 		burst.node = (uint32_t)number(&rest);
+	} else if (strncmp(line, "raw ", 4) == 0) {
+		if (!send_raw(rest)) {
+			return false;
+		}
 	} else if (strncmp(line, "report ", 7) == 0) {
 		set_report(rest);
 	} else if (strncmp(line, "sessions ", 9) == 0) {

@@ -10,7 +10,7 @@
  * WRITER is unique to the process. The names are dir, id, no_sync, retention, bootstrap, backlog
  * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
  * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); digest
- * (`fails`, or `none` for the settings' size of release 0.3.0); and conf and engines, for an
+ * (`fails`, or `none`); and conf and engines, for an
  * embedded node. The commands are those of console.h, `dump FILE`, and `restores` (how many
  * snapshots it has loaded). With listen and key it serves clients, and ignores their requests.
  */
@@ -329,7 +329,7 @@ int main(int argc, char **argv)
 	config.key_file = text("key");
 	config.own_state = text("own") != NULL;
 	if (text("digest") != NULL && strcmp(text("digest"), "none") == 0) {
-		config.size = offsetof(struct coronet_replica_config, digest);
+		config.digest = NULL;
 	}
 	durable = config.directory != NULL;
 	if (config.own_state) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Clients of chain_service.c that are many, eager or slow. It uses only calls of release 0.4.0.
+ * Clients of chain_service.c that are many, eager or slow.
  *
  *     load_client NAME=VALUE...
  *
@@ -12,18 +12,6 @@
  * It prints "connected". Behind the last call it prints "complete", the failed answers, and the
  * most writes between two of a session's replies. At the end of its input each session must still
  * have a request done.
- */
-/*
- * Clients of chain_service.c that are many, eager or slow. It uses only calls of release 0.4.0.
- *
- *     load_client NAME=VALUE...
- *
- * The names are to, key, timeout_ms and sessions. Each session makes `count` calls, of which `open`
- * are open at a time: requests, or with `query_ms` queries that take so long. With `event_ms` it
- * polls for one event, and works on it for so long. With `keep` no reply counts as read until the
- * last has come, and that one never. It prints "connected", and behind the last call "complete",
- * the failed answers, and the most writes between two of a session's replies. At the end of its
- * input each session must still have a request done.
  */
 #include "tests/integration/programs/chain.h"
 
@@ -99,8 +87,7 @@ static bool has_input(void)
 
 static void connect_all(void)
 {
-	const struct coronet_client_config config = {
-		.size = offsetof(struct coronet_client_config, connect_timeout_ms) + 4,
+	const struct coronet_client_config config = {.size = sizeof config,
 		.addresses = text("to"),
 		.key_file = text("key"),
 		.session_timeout_ms = (uint32_t)number_of("timeout_ms"),

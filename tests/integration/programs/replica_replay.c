@@ -3,7 +3,7 @@
  * Prints what coronet_replica_replay() does, on one line, for test_replica_directory.py.
  *
  * usage: replica_replay DIRECTORY STATE_INDEX LAST
- * restore|reject|writes|0.3.0|bad_sessions|no_sessions|versions
+ * restore|reject|writes|short|bad_sessions|no_sessions|versions
  */
 #include <coronet/coronet.h>
 #include <inttypes.h>
@@ -76,8 +76,8 @@ int main(int argc, char **argv)
 		config.restore_chunk = restore_chunk;
 		config.restore_end = restore_end;
 	}
-	if (strcmp(argv[4], "0.3.0") == 0) {
-		config.size = offsetof(struct coronet_replica_config, digest);
+	if (strcmp(argv[4], "short") == 0) {
+		config.size = offsetof(struct coronet_replica_config, no_reply_comparison);
 	} else if (strcmp(argv[4], "bad_sessions") == 0) {
 		config.sessions = names;
 		config.sessions_len = sizeof names;

@@ -147,6 +147,7 @@ def other_group(g):
     both = f"{other},{g.addresses()}"
     g.refuses("CS_ERR_FAILED_OPERATION", "another group", to=other, group="ledger")
     g.refuses("CS_ERR_INVALID_PARAM", "`group`", group="")
+    g.refuses("CS_ERR_INVALID_PARAM", "rebuild the program", shorter_by=32)
     clients = [g.connect(to=both, group="ledger").works(), g.connect(to=f"{g.addresses()},{other}")]
     g.kill(1)
     for client in clients:

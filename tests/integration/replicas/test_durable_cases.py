@@ -6,9 +6,11 @@ a directory and in memory; who is refused as a replica; and the calls on a durab
 
 import os
 import signal
+import struct
 import time
 
 import harness  # noqa: F401
+import layerrun
 import ledger
 import served
 import vsrun
@@ -252,6 +254,31 @@ def intruders(g):
     learner.kill()
 
 
+def too_old(kind, message, **settings):
+    """A part in which a member speaks as a replica whose library is too old."""
+    def part(args):
+        with Ledgers(args, **settings) as g:
+            g.start()
+            g.whole()
+            peer = layerrun.member(args.build, g.cluster, 2, group="ledger")
+            layerrun.reaches(peer, members=4)
+            peer.ask(f"raw {kind} {' '.join(map(str, message))}")
+            for node, console in g.running.items():
+                expect_equal("the exit status", console.process.wait(60), 1)
+                said = g.errors(node).splitlines()[-1]
+                expect(all(words in said for words in (
+                    "CS_ERR_VERSION", "on node 2", "to 0.9.0 first, or stop all nodes")), said)
+            peer.kill()
+            if g.durable:
+                for node in g.nodes:
+                    g.running.pop(node).kill()
+                g.start()
+                g.whole()
+                return g.verdict()
+            return None
+    return part
+
+
 def calls(args):
     with Ledgers(args, nodes=1) as g:
         g.cluster.start()
@@ -266,6 +293,10 @@ def main():
     vsrun.parts(args, [
         ("calls", calls),
         ("intruders", case(intruders)),
+        # A NOTICE without the required flags; a STATUS whose `complete` is a plain 1.
+        ("a peer is too old", too_old(2, struct.pack("=HBBIQ16x", 0xD701, 3, 16, 9, 1))),
+        ("in memory: a peer is too old",
+         too_old(1, struct.pack("=HHIIII56x", 0xC052, 1, 0, 3, 0, 1), durable=False)),
         ("a kill after a merge", case(kill_after_merge, totem=QUICK)),
         ("daemons restart in turn", case(daemons_restart_in_turn)),
         ("the lowest is behind", case(lowest_is_behind)),

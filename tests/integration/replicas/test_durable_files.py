@@ -62,7 +62,7 @@ def zeros(args):
 
 
 def old_state(args):
-    """Without a watermark, as 0.3.0 leaves a directory, the segments show the state's age."""
+    """Without a watermark, the segments show the state's age."""
     with Ledgers(args, rate=100, options={"size": 262144}) as g:
         g.start()
         g.whole()

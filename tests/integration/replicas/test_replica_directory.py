@@ -166,7 +166,7 @@ def service(args):
         expect_replay(args, "4 8 9 12 (ended) CS_OK", path, 0, 0, "writes")
         expect_replay(args, "12 (ended) CS_OK", path, 9, 0, "restore")
         expect_replay(args, "12 (ended) CS_OK", path, 9, 0, "no_sessions")
-    expect_replay(args, "CS_ERR_NOT_SUPPORTED", path, 4, 0, "0.3.0")
+    expect_replay(args, "CS_ERR_INVALID_PARAM The settings' `size`", path, 4, 0, "short")
     path = service_sample(args, "external")
     expect_replay(args, "CS_ERR_INVALID_PARAM", path, 6, 0, "bad_sessions")
     for _ in "with its note", "after a recovery without it":

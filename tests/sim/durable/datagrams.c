@@ -27,9 +27,9 @@ static bool is_running(const struct slot *s)
 
 size_t datagrams_of_ring(const struct slot *s)
 {
-	struct cn_rng rng = cn_rng_init(ring_of(s), run.old_ring_ppm);
+	struct cn_rng rng = cn_rng_init(ring_of(s), run.plain_ring_ppm);
 
-	return s->is_old || cn_rng_chance(&rng, run.old_ring_ppm)
+	return s->lacks_datagrams || cn_rng_chance(&rng, run.plain_ring_ppm)
 		       ? 0
 		       : CN_DURABLE_DATAGRAM_MIN +
 				 cn_rng_scale(&rng, DATAGRAM_MAX - CN_DURABLE_DATAGRAM_MIN);

@@ -77,7 +77,7 @@ static bool start_has_found_damage(void)
 /**
  * All replicas have every write. A minority of the voters stops, and some of the others restart,
  * so that what they have stored and what the stopped ones last said is all that is known.
- * Beside stray bytes, any of them may have been marked as release 0.6.0 did, without evidence.
+ * Beside stray bytes, any of them may have a stored mark without evidence.
  *
  * @return false if hidden damage has come to light, which may leave too few
  */

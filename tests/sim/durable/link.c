@@ -138,9 +138,6 @@ static void handle(struct slot *s, const struct event *e)
 	}
 	switch (e->kind) {
 	case MESSAGE:
-		if (s->is_old && ((const uint8_t *)e->data)[2] == CN_DURABLE_PROPOSE_DIRECT) {
-			break;
-		}
 		cn_durable_message(s->d, e->sender, e->data, e->len);
 		note_message(s, e);
 		run.marks[MARK_MODE_CHANGE] +=

@@ -110,7 +110,7 @@ static void process_start(struct slot *s)
 	s->incarnation = host.incarnation;
 	run.marks[MARK_GROWN] += s->spare && may_found && s->reached.index == 0;
 	s->was_marked = false;
-	s->is_old = chance(run.old_ppm);
+	s->lacks_datagrams = chance(run.plain_ppm);
 	s->noted_serial = 0;
 	program_start(s, &config);
 	s->d = cn_durable_init(memory[s->idx], &config, &host);
@@ -120,7 +120,7 @@ static void process_start(struct slot *s)
 	if (has_service) {
 		service_start(s);
 	}
-	note(s, "starts as %lu%s", s->incarnation, s->is_old ? ", old" : "");
+	note(s, "starts as %lu%s", s->incarnation, s->lacks_datagrams ? ", without datagrams" : "");
 }
 
 void process_end(struct slot *s, bool power_failure)
@@ -334,8 +334,8 @@ static void draw_replicas(const struct cn_sim_options *o)
 	run.limits.hot_floor = run.limits.ack_delay / 10;
 	run.limits.stream = 2 * run.limits.window;
 	run.limits.sequenced = run.limits.stream << (1 + below(2));
-	run.old_ppm = chance(CN_PPM / 4) ? (uint32_t)below(CN_PPM / 2) : 0;
-	run.old_ring_ppm = chance(CN_PPM / 3) ? CN_PPM >> below(2) : 0;
+	run.plain_ppm = chance(CN_PPM / 4) ? (uint32_t)below(CN_PPM / 2) : 0;
+	run.plain_ring_ppm = chance(CN_PPM / 3) ? CN_PPM >> below(2) : 0;
 	run.retention = chance(CN_PPM / 2) ? 0 : cn_rng_scale(&run.rng, 1u << 20);
 	run.retains = o->seed % 3 == 0;
 	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)

@@ -119,7 +119,7 @@ struct slot {
 	cn_ns lag; /**< until it reads an event, at most */
 	uint32_t write_ppm;
 	uint64_t catch_up_rate; /**< of its next start [bytes/s]; 0: no limit */
-	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
+	bool lacks_datagrams;
 	bool was_marked;
 	uint64_t checked_epoch; /**< whose history was compared with the run's */
 
@@ -190,7 +190,7 @@ struct run {
 	uint32_t n_slots, n_founders;
 	uint32_t replicas; /**< as configured */
 	uint32_t spared;   /**< the founder whose directory is never emptied or damaged */
-	bool has_reports;  /**< the daemons pass them on, as those of release 0.3.0 do not */
+	bool has_reports;  /**< otherwise all of them are lost */
 	bool grows; /**< the set only grows, spares could found a group, and nodes forget nothing */
 	cn_ns sync_time; /**< that each request to a disk takes at least */
 	struct cn_durable_limits limits;
@@ -203,8 +203,8 @@ struct run {
 	uint32_t strikes; /**< bits of enum strike */
 	uint32_t aimed_ppm, record_loss_ppm, burst, n_chunks;
 	cn_ns strike_period;
-	uint32_t old_ppm, old_ring_ppm; /**< of processes and of rings without datagrams */
-	bool ring_stalls;               /**< it takes no replica's message */
+	uint32_t plain_ppm, plain_ring_ppm; /**< of processes and of rings without datagrams */
+	bool ring_stalls;                   /**< it takes no replica's message */
 
 	uint64_t group[2]; /**< the id of the history; zero before its first write */
 	bool recovered;

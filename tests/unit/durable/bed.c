@@ -139,10 +139,8 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 	uint8_t *data = order(((struct cn_bed_replica *)env)->self, head_len + len);
 
 	memcpy(data, head, head_len);
-	if (((struct cn_bed_replica *)env)->lacks_upgrades) {
-		data[offsetof(struct cn_durable_header, flags)] &=
-			(uint8_t) ~(CN_DURABLE_HAS_UPGRADES | CN_DURABLE_HAS_FITNESS);
-	}
+	data[offsetof(struct cn_durable_header, flags)] &=
+		(uint8_t) ~((struct cn_bed_replica *)env)->omitted_flags;
 	if (len != 0) {
 		memcpy(data + head_len, body, len);
 	}
@@ -151,7 +149,7 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 
 static size_t host_datagram_max(void *env)
 {
-	return ((struct cn_bed_replica *)env)->is_old ? 0 : cn_bed_datagram_max;
+	return ((struct cn_bed_replica *)env)->lacks_datagrams ? 0 : cn_bed_datagram_max;
 }
 
 static bool host_is_hot(void *env)
@@ -221,15 +219,6 @@ void cn_bed_open(uint32_t replicas)
 	}
 }
 
-static bool refuses(const struct cn_bed_replica *r, const struct cn_bed_message *m)
-{
-	const uint8_t kind = ((const uint8_t *)m->data)[offsetof(struct cn_durable_header, kind)];
-
-	return (r->is_old && kind == CN_DURABLE_PROPOSE_DIRECT) ||
-	       (r->lacks_upgrades &&
-		       (kind >= CN_DURABLE_PROPOSE_UPGRADE || kind == CN_DURABLE_REQUEST));
-}
-
 static void deliver_to(struct cn_bed_replica *r, const struct cn_bed_message *m)
 {
 	struct cn_bed_message **end = &r->deferred;
@@ -244,7 +233,7 @@ static void deliver_to(struct cn_bed_replica *r, const struct cn_bed_message *m)
 		(*end)->next = NULL;
 	} else if (m->is_report) {
 		cn_durable_hear(r->d, m->sender, m->data, m->len);
-	} else if (!refuses(r, m)) {
+	} else {
 		cn_durable_message(r->d, m->sender, m->data, m->len);
 	}
 }
@@ -255,7 +244,7 @@ static void deliver_one(const struct cn_bed_message *m)
 	struct cn_durable_reply reply;
 	struct cn_upgrade_reply upgrade_reply;
 
-	if (m->is_report && bed.has_no_reports) {
+	if (m->is_report && bed.loses_reports) {
 		return;
 	}
 	if (m->is_report) {

@@ -48,8 +48,8 @@ struct cn_bed_replica {
 	bool polls_seldom;     /**< only at multiples of link.batch */
 	bool cut_off;
 	bool runs_alone; /**< while it is cut off, it still ticks and has its port */
-	bool is_old;     /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
-	bool lacks_upgrades; /**< it neither announces nor takes them, as release 0.4.0 */
+	bool lacks_datagrams;
+	uint8_t omitted_flags; /**< from the headers of its ordered messages */
 	bool wants_identities;
 	bool defers; /**< ordered messages wait in `deferred` until this is cleared */
 	struct cn_bed_message *deferred;
@@ -82,7 +82,7 @@ struct cn_durable_bed {
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */
 	bool is_hot;       /**< the ring, from the next start */
-	bool has_no_reports;
+	bool loses_reports;
 	bool reports_late; /**< a joiner proposes before it has heard the others */
 	struct cn_bed_message *first, *last, *held;
 	struct cn_durable_reply reply;                            /**< the last that was sent */

@@ -407,8 +407,10 @@ static void an_unfinished_snapshot_without_a_state_file_is_repaired(void **state
 
 static void the_highest_epoch_does_not_end_all_elections(void **state)
 {
-	struct cn_durable_msg m = {
-		.header = {.magic = CN_DURABLE_MAGIC, .id = 9, .incarnation = 99}};
+	struct cn_durable_msg m = {.header = {.magic = CN_DURABLE_MAGIC,
+					   .flags = CN_DURABLE_REQUIRED,
+					   .id = 9,
+					   .incarnation = 99}};
 	struct cn_store_found found;
 
 	(void)state;
@@ -432,6 +434,28 @@ static void the_highest_epoch_does_not_end_all_elections(void **state)
 	cn_bed_run(CN_SEC(60));
 	write_some(c, 1, 8);
 	assert_int_equal(a->n_applied, 11);
+}
+
+static void a_peer_that_is_too_old_ends_the_replica(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_stop(c);
+	c->omitted_flags = 32;
+	start(c);
+	for (struct cn_bed_replica *r = a; r <= b; r++) {
+		assert_int_equal(cn_durable_error(r->d), CS_ERR_VERSION);
+		assert_reason(r, VERSION);
+		assert_int_equal(cn_bed_status(r).conflict.place, CN_VERSION_OF_PEER);
+		assert_int_equal(cn_bed_status(r).conflict.peer.node, c->self.node);
+		cn_bed_stop(r);
+	}
+	/* The end is like a crash, so the group goes on without that peer. */
+	cn_bed_stop(c);
+	start(a);
+	start(b);
+	write_some(a, 1, 8);
+	assert_int_equal(b->n_applied, 11);
 }
 
 static int (*real_open)(struct cn_fs *fs, const char *name, unsigned flags);
@@ -618,6 +642,7 @@ int main(void)
 		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
 		TEST(an_unfinished_snapshot_without_a_state_file_is_repaired),
 		TEST(the_highest_epoch_does_not_end_all_elections),
+		TEST(a_peer_that_is_too_old_ends_the_replica),
 		TEST(only_failures_in_close_succession_end_a_replica),
 		ORDERED(a_ready_state_shows_the_outcome_of_unknown_writes),
 		TEST(a_replica_without_room_for_a_snapshot_says_so),

@@ -200,23 +200,6 @@ static void a_restore_voids_the_request(void **state)
 	assert_result(c, NONE, NONE);
 }
 
-static void a_report_shows_an_old_replica(void **state)
-{
-	const struct cn_replica_report old = {
-		.id = 3, .durable = true, .state = CN_REPLICA_REPORT_READY};
-	uint8_t buf[CN_REPLICA_REPORT_MAX];
-
-	(void)state;
-	begin_with_digests(3);
-	c->hangs = true;
-	compare();
-	assert_result(c, SILENT, NONE);
-	ask();
-	cn_comparison_report(&check, buf, cn_replica_report_encode(&old, buf));
-	finish();
-	assert_result(c, OLD, NONE);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -227,7 +210,6 @@ int main(void)
 		TEST(one_digest_is_no_comparison),
 		TEST(a_restart_between_parts_is_no_comparison),
 		TEST(a_restore_voids_the_request),
-		TEST(a_report_shows_an_old_replica),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

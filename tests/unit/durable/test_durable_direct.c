@@ -548,7 +548,7 @@ static void a_replica_that_hears_nothing_calls_few_elections(void **state)
 	begin_direct();
 	start(d);
 	first = epoch();
-	bed.has_no_reports = true; /* or the group would fall back */
+	bed.loses_reports = true; /* or the group would fall back */
 	victim = d;
 	bed.loses = lose_all;
 	cn_bed_run(CN_SEC(30));
@@ -661,7 +661,7 @@ static void a_replaced_group_ends_without_reports(void **state)
 	(void)state;
 	begin_direct();
 	write_some(a, 1, 8);
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	cn_bed_stop(a);
 	cn_bed_run(0);
 	cn_bed_recover(a, UINT32_MAX);
@@ -671,12 +671,12 @@ static void a_replaced_group_ends_without_reports(void **state)
 	assert_reason(b, OTHER_GROUP);
 }
 
-static void epochs_are_ordered_while_an_old_replica_runs(void **state)
+static void epochs_are_ordered_while_a_replica_lacks_datagrams(void **state)
 {
 	(void)state;
 	begin_direct();
 	cn_bed_stop(c);
-	c->is_old = true;
+	c->lacks_datagrams = true;
 	start(c);
 	cn_bed_stop(a);
 	start(a);
@@ -784,7 +784,7 @@ int main(int argc, char **argv)
 		DIRECT(a_resigned_sequencer_is_missed_when_it_leaves),
 		DIRECT(the_sequencer_follows_a_sole_writer),
 		DIRECT(a_replaced_group_ends_without_reports),
-		DIRECT(epochs_are_ordered_while_an_old_replica_runs),
+		DIRECT(epochs_are_ordered_while_a_replica_lacks_datagrams),
 		DIRECT(epochs_are_ordered_while_datagrams_do_not_pass),
 		DIRECT(a_lasting_fallback_is_said_and_seldom_retried),
 		DIRECT(pauses_of_a_peer_cause_no_fallback),

@@ -145,7 +145,7 @@ static void take_snapshots_at_b_and_c(void)
 	bed.limits = usual;
 }
 
-/** As at replicas of release 0.6.0, only the logs are left to show a fork. */
+/** Leaves only the logs to show a fork. */
 static void forget_epochs(struct cn_bed_replica *r)
 {
 	cn_durable_forget_epochs(r->d);

@@ -457,7 +457,7 @@ static void a_restart_in_a_shortage_stops_no_writes(void **state)
 	assert_goes_on();
 }
 
-/** Writes a snapshot as earlier releases do, whose header has no capacity. */
+/** Writes a snapshot whose header has no capacity. */
 static void take_snapshot_without_capacity(void)
 {
 	const uint64_t n_taken = cn_bed_status(a).counters.snapshots_taken;

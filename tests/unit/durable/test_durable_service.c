@@ -44,7 +44,7 @@ static uint16_t goodbye_in(struct cn_sim_socket *s)
 
 /* The beginning. */
 
-static void sessions_wait_for_an_old_replica(void **state)
+static void sessions_wait_for_a_replica_without_service(void **state)
 {
 	(void)state;
 	cn_bed_service_open(3);
@@ -659,7 +659,7 @@ static void slow_snapshots_take_a_quarter_of_the_time(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
-		PLAY(sessions_wait_for_an_old_replica),
+		PLAY(sessions_wait_for_a_replica_without_service),
 		PLAY(sessions_wait_for_an_absent_voter),
 		PLAY(program_without_service_ends),
 		PLAY(lost_reply_comes_from_another_replica),

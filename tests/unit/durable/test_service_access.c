@@ -138,20 +138,22 @@ static void copied_numbers_get_no_session(void **state)
 	assert_told(y, CN_GOODBYE_OTHER_IDENTITY);
 }
 
-static void certificate_waits_for_an_old_replica(void **state)
+static void certificate_waits_for_an_absent_voter(void **state)
 {
 	(void)state;
 	cn_bed_service_open(3);
-	a->wants_identities = c->lacks_upgrades = true;
 	start_all();
+	cn_bed_stop(c);
+	cn_bed_stop(a);
+	a->wants_identities = true;
+	start(a);
+	cn_bed_serve(CN_SEC(1));
 	set_rules(a, ALL_RULES);
 	start_as(x, "gateway", a, CONFIG());
 	of(x)->n_addresses = 1;
 	cn_bed_serve(MOMENT);
 	assert_string_equal(
 		of(x)->why, cn_service_verdict_of(CN_GOODBYE_IDENTITIES_NOT_BEGUN)->text);
-	cn_bed_stop(c);
-	c->lacks_upgrades = false;
 	start(c);
 	cn_bed_serve(CN_SEC(2));
 	assert_works(x);
@@ -388,7 +390,7 @@ int main(int argc, char **argv)
 		PLAY(outage_hides_no_refusal),
 		PLAY(only_its_identity_resumes_a_session),
 		PLAY(copied_numbers_get_no_session),
-		PLAY(certificate_waits_for_an_old_replica),
+		PLAY(certificate_waits_for_an_absent_voter),
 		PLAY(removed_name_loses_its_sessions),
 		PLAY(absent_client_loses_its_session),
 		PLAY(removed_reader_is_disconnected),

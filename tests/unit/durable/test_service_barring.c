@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The comparison of replicas does no harm: directed plays with stray bytes in replies, with the
- * marks that release 0.6.0 has left, and with the switch and the command that end a finding.
+ * The comparison of replicas does no harm: directed plays with stray bytes in replies, with
+ * stored marks that have no cause, and with the switch and the command that end a finding.
  * test_service_fitness.c has what it must still prevent. With the arguments MUTANT PLAY it runs
  * one.
  */

@@ -31,9 +31,9 @@ static void replay_fires_no_timer(void **state)
 	cn_bed_serve(COMPARED);
 	assert_int_equal(APPLIED(a, TIMER), 1);
 	c->odd_timer = 1;
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	restart(c);
-	bed.has_no_reports = false;
+	bed.loses_reports = false;
 	cn_bed_serve(CN_SEC(10));
 	assert_reason(c, DIFFERS);
 	assert_int_equal(APPLIED(a, TIMER), 1);
@@ -49,7 +49,7 @@ static void timers_fire_if_no_comparison_comes(void **state)
 	begin_service();
 	submit(x, REQUEST(.delay = CN_MS(500)));
 	cn_bed_serve(MOMENT);
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	for (struct cn_bed_replica *r = a; r <= c; r++) {
 		cn_bed_stop(r);
 	}
@@ -307,7 +307,7 @@ static void odd_replica_gives_no_snapshot(void **state)
 {
 	(void)state;
 	fill_beside_odd_replica();
-	bed.has_no_reports = true; /* B does not know, as with release 0.5.0 */
+	bed.loses_reports = true; /* B does not know */
 	restart(b);
 	assert_int_equal(cn_bed_status(b).counters.snapshots_fetched + c->n_snapshots, 0);
 	a->refuses_snapshots = false;
@@ -315,7 +315,6 @@ static void odd_replica_gives_no_snapshot(void **state)
 	assert_int_equal(cn_bed_status(a).counters.snapshots_sent, 1);
 }
 
-/** Release 0.5.0 would give its snapshot, so the receiver must not ask. */
 static void odd_replica_is_not_asked(void **state)
 {
 	(void)state;
@@ -332,7 +331,7 @@ static void backup_waits_for_the_comparison(void **state)
 	begin_service();
 	assert_works(x);
 	c->odd_reply = 1;
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	restart(c);
 	connect_to(y, c, CONFIG(.read_only = true));
 	cn_service_client_mirror(of(y), NULL);
@@ -346,11 +345,11 @@ static void odd_snapshot_is_replaced_at_the_start(void **state)
 {
 	(void)state;
 	begin_service();
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	c->odd_reply = 1;
 	assert_works(x);
 	take_snapshots();
-	bed.has_no_reports = false;
+	bed.loses_reports = false;
 	c->refuses_snapshots = true;
 	cn_bed_serve(COMPARED);
 	c->odd_reply = 0;
@@ -434,12 +433,12 @@ static void repetition_renews_no_verdict(void **state)
 	assert_true(kept->epoch < later.epoch);
 }
 
-/** The daemons of release 0.3.0 pass no reports on, so only the check tells the peers. */
+/** No report arrives, so only the check tells the peers. */
 static void check_alone_frees_the_odd_replicas_sessions(void **state)
 {
 	(void)state;
 	cn_bed_service_open(3);
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	start_all();
 	connect_to(y, c, CONFIG(.name = "y", .session_timeout_ms = 6000));
 	assert_int_equal(report(a).sessions, 1);
@@ -447,20 +446,6 @@ static void check_alone_frees_the_odd_replicas_sessions(void **state)
 	tell(c, CN_DIFFERENCE_ODD);
 	cn_bed_serve(CN_SEC(10));
 	assert_int_equal(report(a).sessions, 0);
-}
-
-/** Release 0.4.0 serves on, whatever a check has found. */
-static void check_ends_no_session_of_an_old_replica(void **state)
-{
-	(void)state;
-	cn_bed_service_open(3);
-	bed.has_no_reports = c->lacks_upgrades = true;
-	start_all();
-	connect_to(y, c, CONFIG(.name = "y", .session_timeout_ms = 6000));
-	y->polls = false;
-	tell(c, CN_DIFFERENCE_ODD);
-	cn_bed_serve(CN_SEC(10));
-	assert_int_equal(report(a).sessions, 1);
 }
 
 static void odd_own_state_is_replaced_at_the_start(void **state)
@@ -678,7 +663,6 @@ int main(int argc, char **argv)
 		PLAY(only_equality_ends_a_checks_verdict),
 		PLAY(repetition_renews_no_verdict),
 		PLAY(check_alone_frees_the_odd_replicas_sessions),
-		PLAY(check_ends_no_session_of_an_old_replica),
 		PLAY(odd_own_state_is_replaced_at_the_start),
 		PLAY(empty_twin_never_outranks_the_voter),
 		PLAY(copied_twin_never_outranks_the_voter),

@@ -262,37 +262,6 @@ static void hung_voter_stops_the_group_only_once(void **state)
 	assert_int_equal(cn_bed_status(a).counters.elections, n_elections);
 }
 
-static void upgrade_is_refused_beside_an_old_release(void **state)
-{
-	(void)state;
-	open_with(0, 1);
-	set_range(c, 0, 0);
-	c->lacks_upgrades = true;
-	start_all();
-	assert_upgrade(1, OLD_RELEASE);
-	assert_writes_have(0);
-}
-
-static void old_follower_ends_at_the_upgrade(void **state)
-{
-	(void)state;
-	open_with(0, 0);
-	start_all();
-	for (struct cn_bed_replica *r = a; r <= c; r++) {
-		restart(r, 0, 1);
-	}
-	connect_to(y, a, CONFIG(.read_only = true));
-	assert_int_equal(cn_service_client_follow(of(y), 1), CS_OK);
-	((struct cn_service_frame *)(void *)of(y)->output.data)->number = 0;
-	assert_writes_have(0);
-	cn_bed_serve(MOMENT);
-	assert_upgrade(1, DONE);
-	assert_writes_have(1);
-	cn_bed_serve(MOMENT);
-	assert_int_equal(y->n_writes, 1);
-	assert_int_equal(of(y)->error, CS_ERR_MESSAGE_ERROR);
-}
-
 /* Programs that lack a version. */
 
 static void old_program_ends_before_the_new_rules(void **state)
@@ -613,7 +582,7 @@ static void new_process_waits_for_the_hashes_only_so_long(void **state)
 {
 	(void)state;
 	begin_service();
-	bed.has_no_reports = true;
+	bed.loses_reports = true;
 	restart(c, 0, 0);
 	assert_verdict(c, PENDING);
 	cn_bed_serve(CN_SEC(5));
@@ -643,13 +612,13 @@ static void identities_wait_for_all_voters(void **state)
 {
 	(void)state;
 	open_with(0, 0);
-	a->wants_identities = c->lacks_upgrades = true;
 	start_all();
-	assert_int_equal(attach_as("gateway", 1, false), CS_ERR_NOT_SUPPORTED);
 	cn_bed_stop(c);
+	a->wants_identities = true;
+	restart(a, 0, 0);
 	cn_bed_serve(CN_SEC(2));
+	assert_int_equal(attach_as("gateway", 1, false), CS_ERR_NOT_SUPPORTED);
 	assert_false(cn_sessions_has_identities(SESSIONS(a)));
-	c->lacks_upgrades = false;
 	restart(c, 0, 0);
 	assert_true(cn_sessions_has_identities(SESSIONS(c)));
 	assert_writes_have(0);
@@ -718,8 +687,6 @@ int main(int argc, char **argv)
 		PLAY(upgrade_waits_for_an_absent_voter),
 		PLAY(voter_is_rolled_back_during_the_election),
 		PLAY(hung_voter_stops_the_group_only_once),
-		PLAY(upgrade_is_refused_beside_an_old_release),
-		PLAY(old_follower_ends_at_the_upgrade),
 		PLAY(old_program_ends_before_the_new_rules),
 		PLAY(old_program_takes_no_new_snapshot),
 		PLAY(snapshot_lets_old_rules_go),

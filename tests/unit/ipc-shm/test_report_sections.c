@@ -9,9 +9,6 @@
 
 #include <cmocka.h>
 
-/** What a daemon of release 0.4.0 keeps of a report [bytes]. */
-#define KEPT_BY_0_4_0 520u
-
 static void no_values__no_bytes(void **state)
 {
 	static const struct cn_report_sections none;
@@ -72,7 +69,7 @@ static void longest_report_cut_anywhere_in_its_sections__fixed_fields_stay(void 
 	memset(sent.why, 'x', sizeof sent.why - 1);
 	memset(sent.sections.times, 0xff, sizeof sent.sections.times);
 	len = cn_replica_report_encode(&sent, buf);
-	for (size_t cut = KEPT_BY_0_4_0; cut <= len; cut++) {
+	for (size_t cut = CN_REPLICA_REPORT_FIXED_MAX; cut <= len; cut++) {
 		assert_true(cn_replica_report_decode(buf, cut, &got));
 		assert_int_equal(got.service.refused, 157);
 		assert_int_equal(got.sections.times[0].sum_ns, cut == len ? UINT64_MAX : 0);

@@ -388,14 +388,29 @@ static void election__state_brought_beside_a_survivor__the_longer_wins(void **st
 	assert_all_have(ALL, 33);
 }
 
-static void election__state_brought_beside_an_old_release__the_survivor_wins(void **state)
+static void election__state_brought_beside_a_replica_without_one__the_survivor_wins(void **state)
 {
 	(void)state;
 	restart_beside_survivor(1000);
-	cn_bus[1].replica.own.after_0_2 = false;
+	cn_bus[1].replica.own.complete = false;
 	cn_bus_view(ALL, true);
 	settle();
 	assert_all_have(ALL, 33);
+}
+
+static void status__of_a_peer_that_is_too_old__ends_the_replica(void **state)
+{
+	const struct cn_replica_msg m = {.kind = CN_REPLICA_STATUS, .status = {.replicas = 3}};
+	uint32_t words[CN_REPLICA_WIRE_MAX / sizeof(uint32_t)];
+	const size_t len = cn_replica_wire_encode(&m, words);
+
+	(void)state;
+	start_three();
+	words[4] = 1; /* `complete`, without the upper bits */
+	cn_bus_inject(N1, STRANGER, true, words, len);
+	settle();
+	assert_int_equal(cn_bus[1].replica.error, CS_ERR_VERSION);
+	assert_int_equal(cn_bus[1].replica.too_old.node, STRANGER);
 }
 
 static void merge__history_was_bootstrapped_again__counts_a_rollback(void **state)
@@ -663,7 +678,9 @@ int main(void)
 		cmocka_unit_test(detach__daemons_restart_in_turn__the_newest_state_wins),
 		cmocka_unit_test(election__states_brought_along__the_highest_index_wins),
 		cmocka_unit_test(election__state_brought_beside_a_survivor__the_longer_wins),
-		cmocka_unit_test(election__state_brought_beside_an_old_release__the_survivor_wins),
+		cmocka_unit_test(
+			election__state_brought_beside_a_replica_without_one__the_survivor_wins),
+		cmocka_unit_test(status__of_a_peer_that_is_too_old__ends_the_replica),
 		cmocka_unit_test(merge__history_was_bootstrapped_again__counts_a_rollback),
 		cmocka_unit_test(transfer__other_members_come_and_go__times_out_as_without_them),
 		cmocka_unit_test(election__other_members_come_and_go__is_not_postponed),

@@ -2,6 +2,7 @@
 /* Makes a client from its settings, and ends it. */
 #include "ipc-shm/lib/coronet/group_handle.h"
 #include "ipc-shm/lib/coronet/service/client_connection.h"
+#include "ipc-shm/lib/coronet/settings_size.h"
 #include "ipc-shm/replication/service/times.h"
 #include "rings/base/clock.h"
 
@@ -14,9 +15,6 @@
 #define DEFAULT_SESSION_TIMEOUT_MS 10000u
 #define DEFAULT_FAILOVER_MS        500u
 #define DEFAULT_CONNECT_TIMEOUT_MS 5000u
-
-/** Of the settings of release 0.4.0 [bytes]. */
-#define FIRST_CONFIG_SIZE offsetof(struct coronet_client_config, group)
 
 /* Settings. */
 
@@ -47,15 +45,14 @@ static const char *fault_of(const struct coronet_client_config *c)
 		       : NULL;
 }
 
-/** Copies the settings of any release, with their defaults. @return as fault_of() */
+/** Copies the settings, with their defaults. @return as fault_of() */
 static const char *read_config(
 	const struct coronet_client_config *config, struct coronet_client_config *ret)
 {
-	if (config == NULL ||
-		(config->size != sizeof *config && config->size != FIRST_CONFIG_SIZE)) {
-		return "The settings' `size` is not one that this library knows.";
+	if (config == NULL || config->size != sizeof *config) {
+		return CN_SETTINGS_SIZE_FAULT;
 	}
-	memcpy(ret, config, config->size);
+	*ret = *config;
 	ret->session_timeout_ms =
 		ret->session_timeout_ms != 0 ? ret->session_timeout_ms : DEFAULT_SESSION_TIMEOUT_MS;
 	ret->failover_ms = ret->failover_ms != 0 ? ret->failover_ms : DEFAULT_FAILOVER_MS;

@@ -12,7 +12,7 @@
 #define HYBRID        "X25519MLKEM768"
 #define LIST_MAX      96u /**< all names, with colons [bytes] */
 
-/** In the order of preference. Releases up to 0.5.0 have only the first. */
+/** In the order of preference. */
 static const char *const suites[] = {
 	"TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"};
 

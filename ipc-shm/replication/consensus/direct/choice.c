@@ -2,8 +2,6 @@
 /*
  * The mode and the sequencer of the next epoch, and when to call for one. A bad choice costs time,
  * and never a write.
- *
- * @source tests/spin/direct.pml: NEW_FORMAT
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -78,7 +76,7 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 {
 	const struct cn_direct_choice *c = &d->direct.choice;
 
-	/* A joiner that knows nobody yet must be understood by replicas of release 0.3.0. */
+	/* A joiner that knows nobody yet cannot name the sequencer, or tell who has datagrams. */
 	if (!all_have_datagrams(d) || (d->group.n_peers == 0 && !cn_durable_in_epoch(d))) {
 		return CN_DURABLE_PROPOSE;
 	}

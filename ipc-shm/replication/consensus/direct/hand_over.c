@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A sequencer that stops as planned. Closing its directory can take seconds, in which it would be
- * silent but still a member. Its last message is therefore an ordinary proposal, which replicas of
- * release 0.4.0 follow too, and which it does not answer.
+ * silent but still a member. Its last message is therefore an ordinary proposal, which it does not
+ * answer.
  */
 #include "ipc-shm/replication/consensus/parts.h"
 

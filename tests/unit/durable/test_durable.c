@@ -436,28 +436,6 @@ static void the_highest_epoch_does_not_end_all_elections(void **state)
 	assert_int_equal(a->n_applied, 11);
 }
 
-static void a_peer_that_is_too_old_ends_the_replica(void **state)
-{
-	(void)state;
-	begin(3);
-	cn_bed_stop(c);
-	c->omitted_flags = 32;
-	start(c);
-	for (struct cn_bed_replica *r = a; r <= b; r++) {
-		assert_int_equal(cn_durable_error(r->d), CS_ERR_VERSION);
-		assert_reason(r, VERSION);
-		assert_int_equal(cn_bed_status(r).conflict.place, CN_VERSION_OF_PEER);
-		assert_int_equal(cn_bed_status(r).conflict.peer.node, c->self.node);
-		cn_bed_stop(r);
-	}
-	/* The end is like a crash, so the group goes on without that peer. */
-	cn_bed_stop(c);
-	start(a);
-	start(b);
-	write_some(a, 1, 8);
-	assert_int_equal(b->n_applied, 11);
-}
-
 static int (*real_open)(struct cn_fs *fs, const char *name, unsigned flags);
 static int open_error;
 
@@ -642,7 +620,6 @@ int main(void)
 		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
 		TEST(an_unfinished_snapshot_without_a_state_file_is_repaired),
 		TEST(the_highest_epoch_does_not_end_all_elections),
-		TEST(a_peer_that_is_too_old_ends_the_replica),
 		TEST(only_failures_in_close_succession_end_a_replica),
 		ORDERED(a_ready_state_shows_the_outcome_of_unknown_writes),
 		TEST(a_replica_without_room_for_a_snapshot_says_so),

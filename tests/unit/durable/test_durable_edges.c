@@ -534,6 +534,28 @@ static void a_clone_ends_whatever_its_clock(void **state)
 	assert_reason(b, NONE);
 }
 
+static void a_peer_that_is_too_old_ends_the_replica(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_stop(c);
+	c->omitted_flags = 32;
+	start(c);
+	for (struct cn_bed_replica *r = a; r <= b; r++) {
+		assert_int_equal(cn_durable_error(r->d), CS_ERR_VERSION);
+		assert_reason(r, VERSION);
+		assert_int_equal(cn_bed_status(r).conflict.place, CN_VERSION_OF_PEER);
+		assert_int_equal(cn_bed_status(r).conflict.peer.node, c->self.node);
+		cn_bed_stop(r);
+	}
+	/* The end is like a crash, so the group goes on without that peer. */
+	cn_bed_stop(c);
+	start(a);
+	start(b);
+	write_some(a, 1, 8);
+	assert_int_equal(b->n_applied, 11);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -566,6 +588,7 @@ int main(int argc, char **argv)
 		TEST(a_refused_snapshot_is_a_warning),
 		TEST(one_wrong_clock_decides_nothing),
 		TEST(a_clone_ends_whatever_its_clock),
+		TEST(a_peer_that_is_too_old_ends_the_replica),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

@@ -245,7 +245,7 @@ cs_error_t votequorum_qdevice_master_wins(
 /**
  * Publishes extra information about this node's quorum device to all members. It does not affect
  * votes, needs no registered device, and lasts until it is replaced or the daemon ends. Nodes with
- * Corosync 3.1 or Coronet 0.1.0 ignore it.
+ * Corosync 3.1 ignore it.
  *
  * @param ei_size    [bytes]; 0 removes it
  * @param extra_info [ei_size]

@@ -671,6 +671,16 @@ static void a_replaced_group_ends_without_reports(void **state)
 	assert_reason(b, OTHER_GROUP);
 }
 
+static uint32_t n_direct_proposals;
+
+static void count_direct_proposal(const void *data, size_t len)
+{
+	struct cn_durable_msg m;
+
+	n_direct_proposals +=
+		cn_durable_wire_decode(data, len, &m) && m.header.kind == CN_DURABLE_PROPOSE_DIRECT;
+}
+
 static void epochs_are_ordered_while_a_replica_lacks_datagrams(void **state)
 {
 	(void)state;
@@ -678,8 +688,11 @@ static void epochs_are_ordered_while_a_replica_lacks_datagrams(void **state)
 	cn_bed_stop(c);
 	c->lacks_datagrams = true;
 	start(c);
+	bed.watch = count_direct_proposal;
 	cn_bed_stop(a);
+	cn_bed_run(0);
 	start(a);
+	assert_int_equal(n_direct_proposals, 0);
 	write_some(c, 1, 8);
 	assert_int_equal(c->n_done, 1);
 	assert_int_equal(cn_bed_status(a).mode, CN_MODE_ORDERED);

@@ -27,7 +27,7 @@ int cn_replica_cmd_convert(const struct cn_replica_args *args)
 	if (!cn_replica_cmd_become_owner(args->target)) {
 		return CN_CMD_FAILED;
 	}
-	if (!cn_replica_cmd_open(args->target, (struct cn_store_options){.converts = true}, &dir)) {
+	if (!cn_replica_cmd_open(args->target, (struct cn_store_options){0}, &dir)) {
 		return cn_replica_cmd_fail(
 			"%s may have the new version already; mend that, and run the command again",
 			args->target);
@@ -36,9 +36,8 @@ int cn_replica_cmd_convert(const struct cn_replica_args *args)
 	if (version == CN_FORMAT_VERSION) {
 		printf("%s has version %u already.\n", args->target, CN_FORMAT_VERSION);
 	} else {
-		printf("%s had version %" PRIu32 ", and now has version %u. Release 0.4.0 and "
-		       "earlier ones no longer open it.\n",
-			args->target, version, CN_FORMAT_VERSION);
+		printf("%s had version %" PRIu32 ", and now has version %u.\n", args->target,
+			version, CN_FORMAT_VERSION);
 	}
 	return CN_CMD_OK;
 }

@@ -117,9 +117,7 @@ bool cn_mirror_open(
 	const char *path, const struct cn_service_welcome *group, struct cn_mirror_dir *dir)
 {
 	char name[sizeof group->name + 1] = "";
-	/* Replicas of release 0.4.0 must be able to start from their backup. */
-	struct cn_store_options options = {
-		.name = name, .read_only = true, .version = CN_FORMAT_SESSIONS};
+	struct cn_store_options options = {.name = name, .read_only = true};
 	struct cn_store_found *found = &dir->copies[0].files.found;
 	struct cn_fs_stamp stamp;
 
@@ -238,12 +236,10 @@ bool cn_mirror_begin_next(struct cn_mirror_dir *dir, const struct cn_snapshot_in
 	next->first_number = (highest / NUMBERS_PER_COPY + 1) * NUMBERS_PER_COPY;
 	if (!open_copy(dir, next, NEXT_PREFIX,
 		    (struct cn_store_options){.name = cn_store_name(current->store),
-			    .version = CN_MAX(current->found.version, CN_FORMAT_SESSIONS),
 			    .first_number = next->first_number})) {
 		return false;
 	}
 	next->files.found.state = current->found.state;
-	next->files.found.version = current->found.version;
 	next->files.found.snapshot = *snapshot;
 	return store_state(next) &&
 	       cn_mirror_execute(next, &(struct cn_store_request){.op = CN_STORE_SNAPSHOT_BEGIN,

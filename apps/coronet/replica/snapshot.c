@@ -69,8 +69,7 @@ static const char *cause_of(uint32_t outcome)
 	case CN_UPGRADE_FAILING:
 		return "its program or its disk fails; see coronet groups";
 	default:
-		return "it is stopped or hung, or runs Coronet 0.4.0 or earlier; a hung one takes "
-		       "it later";
+		return "it is stopped or hung; a hung one takes it later";
 	}
 }
 

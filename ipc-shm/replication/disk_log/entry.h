@@ -18,7 +18,7 @@ enum cn_entry_kind {
 	CN_ENTRY_EPOCH = 2,   /**< the first entry of an epoch; the store ignores its data */
 	CN_ENTRY_VOTERS = 3,  /**< the data is a struct cn_voters */
 	CN_ENTRY_SERVICE = 4, /**< an operation on sessions or timers; the store ignores its data */
-	CN_ENTRY_UPGRADE = 5, /**< the data is a struct cn_upgrade; release 0.4.0 refuses it */
+	CN_ENTRY_UPGRADE = 5, /**< the data is a struct cn_upgrade */
 };
 
 /** An entry's header, aligned to 8; the data follows it. */

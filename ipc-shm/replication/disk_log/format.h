@@ -8,11 +8,8 @@
 
 #include "ipc-shm/replication/disk_log/store.h"
 
-/* A directory keeps its version while it can, so that the release that made it still opens it. */
-#define CN_FORMAT_SESSIONS 2u /**< the first version that may hold sessions */
-#define CN_FORMAT_REUSE    3u /**< the first whose segments may have old contents */
-#define CN_FORMAT_UPGRADES 3u /**< the first that may hold a CN_ENTRY_UPGRADE */
-#define CN_FORMAT_VERSION  3u /**< of a new directory */
+#define CN_FORMAT_UPGRADES 3u /**< the first version that may hold a CN_ENTRY_UPGRADE */
+#define CN_FORMAT_VERSION  3u /**< of every directory that is opened for writing */
 
 #define CN_SECTOR        512u /**< [bytes] what a disk writes whole or not at all */
 #define CN_FILE_NAME_MAX 32u

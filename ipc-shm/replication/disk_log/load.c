@@ -433,9 +433,8 @@ static enum cn_io settle(struct load *load)
 		return io;
 	}
 	cn_watermark_set_unsynced(store, store->options.no_sync);
-	if (store->options.converts) {
-		store->state.version = CN_FORMAT_VERSION;
-	}
+	/* Any later request may store what an earlier version cannot hold. */
+	store->state.version = CN_FORMAT_VERSION;
 	io = cn_store_write_state(store);
 	if (io != CN_IO_OK) {
 		return io;

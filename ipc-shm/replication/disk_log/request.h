@@ -52,7 +52,7 @@ struct cn_store_state {
 #define CN_SNAPSHOT_SERVICE 2u
 /** The field of cn_snapshot_info.protocol with the length of that image [bytes]. */
 #define CN_SNAPSHOT_IMAGE_LEN 1
-/** The group has versions or identities. Release 0.4.0 refuses such a snapshot. */
+/** The group has versions or identities. */
 #define CN_SNAPSHOT_UPGRADED 4u
 /** The field of cn_snapshot_info.protocol with the version of the service's logic. */
 #define CN_SNAPSHOT_VERSION 2

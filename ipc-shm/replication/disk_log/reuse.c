@@ -5,13 +5,12 @@
 #include "ipc-shm/replication/disk_log/store_parts.h"
 
 /**
- * Earlier releases take old contents for damage. Without syncs most segments are deleted before
- * they reach the disk, and a mirror, which has no replica id, is a backup that should stay small.
+ * Without syncs most segments are deleted before they reach the disk, and a mirror, which has no
+ * replica id, is a backup that should stay small.
  */
 static bool reuses_segments(const struct cn_store *store)
 {
-	return store->state.version >= CN_FORMAT_REUSE && !store->options.no_sync &&
-	       store->state.replica != 0;
+	return !store->options.no_sync && store->state.replica != 0;
 }
 
 static bool has_room(const struct cn_store *store, uint64_t n_added)

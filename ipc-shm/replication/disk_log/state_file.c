@@ -338,8 +338,7 @@ int cn_store_read_state(struct cn_store *store)
 	int rc = store->fs->list(store->fs, note_name, &listing);
 
 	store->state = (struct cn_file_header){
-		.version = store->options.version != 0 ? store->options.version : CN_FORMAT_VERSION,
-		.salt = store->options.random};
+		.version = CN_FORMAT_VERSION, .salt = store->options.random};
 	store->has_state = false;
 	store->damaged = false;
 	if (rc < 0) {

@@ -142,36 +142,8 @@ static bool is_allowed(const struct cn_store *store, enum cn_store_op op)
 		       op == CN_STORE_CHECK);
 }
 
-/** @return whether the request stores an entry of this kind, or a snapshot with this flag */
-static bool stores(const struct cn_store_request *r, enum cn_entry_kind kind, uint64_t flag)
-{
-	return r->op == CN_STORE_APPEND
-		       ? cn_log_has_kind(r->data, r->len, kind)
-		       : r->op == CN_STORE_SNAPSHOT_BEGIN && (r->snapshot.flags & flag);
-}
-
-/** A release takes unknown entries for damage, so the version keeps it out before they come. */
-static enum cn_io raise_version(struct cn_store *store, const struct cn_store_request *r)
-{
-	if (store->state.version < CN_FORMAT_UPGRADES &&
-		stores(r, CN_ENTRY_UPGRADE, CN_SNAPSHOT_UPGRADED)) {
-		store->state.version = CN_FORMAT_UPGRADES;
-	} else if (store->state.version < CN_FORMAT_SESSIONS &&
-		   stores(r, CN_ENTRY_SERVICE, CN_SNAPSHOT_SERVICE)) {
-		store->state.version = CN_FORMAT_SESSIONS;
-	} else {
-		return CN_IO_OK;
-	}
-	return cn_store_write_state(store);
-}
-
 static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *request)
 {
-	const enum cn_io io = raise_version(store, request);
-
-	if (io != CN_IO_OK) {
-		return io;
-	}
 	switch (request->op) {
 	case CN_STORE_LOAD:
 		return cn_store_load(store, request->found);

@@ -24,14 +24,12 @@ struct cn_store_options {
 	uint64_t random;      /**< tells a new directory's files from those of all others */
 	uint32_t segment_len; /**< [bytes] a multiple of CN_FS_BLOCK, at least two; 0: default */
 	bool no_sync;         /**< an append completes once it is written */
-	bool converts;        /**< loading raises the directory to the latest version */
 	bool read_only;       /**< only loads and reads; a mark is reported, but not stored */
 	/**
 	 * For a recovery: a damaged snapshot whose file has at most this length [bytes] is taken
 	 * for an external one at the start of the log. 0: none is.
 	 */
 	uint64_t salvage_len;
-	uint32_t version;      /**< of a new directory's format; 0: the latest */
 	uint64_t first_number; /**< new files get no lower one */
 	/** Optional. Called now and then by CN_STORE_LOAD, with the bytes checked and in all. */
 	void (*progress)(void *context, uint64_t done, uint64_t total);

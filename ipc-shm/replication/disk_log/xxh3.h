@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * xxHash's XXH3, for every byte of the log. On x86 the library's plain functions use SSE2 only. Its
- * dispatching ones choose AVX-512 and, in release 0.8.1, leave those registers in use, which slows
+ * dispatching ones choose AVX-512 and, in xxHash 0.8.1, leave those registers in use, which slows
  * the whole thread down. So xxh3_avx2.c compiles the library's header for AVX2.
  */
 #ifndef CN_XXH3_H

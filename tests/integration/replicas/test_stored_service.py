@@ -55,7 +55,10 @@ def opens(archive, args):
         for mirror in mirrors:
             shutil.copytree(mirror, f"{mirror}-continued")
             g.replica("mirror", "--once", "--key", g.key, g.address, f"{mirror}-continued")
+        g.replica("mirror", "--once", "--key", g.key, g.address, g.folder / "new")
         g.stop()
+        for path in g.folder / "new", g.folder / "replica1", g.folder / "mirror-continued":
+            expect("version 3\n" in g.replica("verify", path).stdout, f"{path} has an old format")
         expect(mirrors, "the archive has no mirror")
         for mirror in mirrors:
             for path, wanted in (mirror, expected["book"]), (f"{mirror}-continued", book):

@@ -239,7 +239,7 @@ static void run_out_of_space(uint64_t seed)
 	end(run);
 }
 
-/** Makes the directory one that an earlier release has begun. */
+/** Makes a stopped directory of an earlier version. */
 static struct run *begin_in_version(uint64_t seed, uint64_t version)
 {
 	struct run *run = begin_with_cycles("convert", seed, 0);
@@ -248,6 +248,7 @@ static struct run *begin_in_version(uint64_t seed, uint64_t version)
 	int file;
 
 	promise(run);
+	fill_log(run, 30);
 	stop(run, CLEAN_STOP);
 	cn_assert(read_header(fs, CN_STATE_FILE, 0, &state));
 	state.version = version;
@@ -256,11 +257,10 @@ static struct run *begin_in_version(uint64_t seed, uint64_t version)
 	cn_assert(fs->write_synced(fs, file, &state, sizeof state, 0) == 0 &&
 		  fs->write_synced(fs, file, &state, sizeof state, CN_FS_BLOCK) == 0);
 	fs->close(fs, file);
-	load(run);
 	return run;
 }
 
-/** A crash at each call of a conversion, which is then repeated. */
+/** A crash at each call of the loading that converts, which is then repeated. */
 static uint64_t convert(uint64_t seed, uint64_t version)
 {
 	bool crashed = true;
@@ -269,24 +269,13 @@ static uint64_t convert(uint64_t seed, uint64_t version)
 	for (at = 0; crashed; at++) {
 		struct run *run = begin_in_version(seed, version);
 
-		cycle(run);
-		expect(run,
-			take_census(run).version == version && take_census(run).n_spares == 0 &&
-				cn_simfs_reuses(run->disk) == 0,
-			"S12", "an earlier release is locked out");
-		stop(run, KILL);
-		run->converts = true;
 		cn_simfs_crash_after(run->disk, at / 2);
 		crashed = !load(run);
 		stop(run, at % 2 == 0 ? POWER_FAILURE : KILL);
-		run->converts = false;
 		load(run);
 		read_log(run);
-		if (crashed) {
-			stop(run, KILL);
-			run->converts = true;
-			load(run);
-		}
+		expect(run, take_census(run).version == CN_FORMAT_VERSION, "S12",
+			"the directory keeps its version");
 		fill_log(run, 30);
 		trim_all(run);
 		expect(run, take_census(run).n_spares != 0, "S12", "the conversion has no effect");

@@ -13,7 +13,7 @@
  *   S9   a trimmed file that still has its segment's name is as it was
  *   S10  a file with a second name is neither overwritten nor cut
  *   S11  spares are bounded and of full length, and go at each loading and on a full disk
- *   S12  a directory keeps its version and reuses nothing until it is converted, and then does
+ *   S12  loading gives a directory of an earlier version the latest, and segments are then reused
  */
 #include "ipc-shm/replication/disk_log/reuse.h"
 #include "tests/sim/disk_log/store_model.h"

@@ -336,8 +336,7 @@ static void open_store(struct run *run)
 	const struct cn_store_options options = {.name = "test",
 		.random = cn_rng_u64(&run->rng),
 		.segment_len = SEGMENT_LEN,
-		.no_sync = run->no_sync,
-		.converts = run->converts};
+		.no_sync = run->no_sync};
 	char text[CN_STORE_TEXT_MAX];
 
 	expect(run, cn_store_open(cn_simfs_fs(run->disk), &options, text, &run->store) == 0, "S1",

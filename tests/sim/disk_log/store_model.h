@@ -40,7 +40,6 @@ struct run {
 	struct cn_simfs *disk;
 	struct cn_store *store;
 	bool no_sync;
-	bool converts;
 	bool was_unsynced; /**< no store with syncs has loaded since one without */
 	bool may_be_marked;
 	bool must_be_marked;

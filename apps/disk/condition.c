@@ -17,12 +17,6 @@
 #define CONDITION_LEN 1024u
 #define STATUS_KEY    "STATUS="
 
-/** A client of an exclusive disk cannot connect before the upgrade. */
-static bool lacks_upgrade(void)
-{
-	return cn_settings.exclusive && cn_copy.applied.state.size == 0;
-}
-
 /** @return the causes that the replica does not know of; empty if there is none */
 static const char *own_cause(void)
 {
@@ -34,13 +28,13 @@ static const char *own_cause(void)
 	if (cn_copy.origin == CN_VOLUME_SUSPECT) {
 		return " The volume may be an old copy, which the next commit will show.";
 	}
-	if (cn_nbd_server.is_ready && !cn_nbd_server.is_admitted) {
-		return " The nodes are agreeing on the disk's size. Give all the same size=.";
+	if (cn_nbd_server.is_ready && cn_copy.applied.state.size == 0) {
+		return " No write can be fenced until a majority of the voters agrees on the "
+		       "disk's "
+		       "size. Start them with the same size=, and without upgrade=false.";
 	}
-	if (cn_nbd_server.is_ready && lacks_upgrade()) {
-		return " The disk has no fence before its upgrade. Start all its nodes in a "
-		       "release "
-		       "after 0.3.0, or write exclusive=false.";
+	if (cn_nbd_server.is_ready && !cn_nbd_server.is_admitted) {
+		return " The disk is being enlarged.";
 	}
 	return cn_volume_is_nearly_full() ? " The file system is nearly full, so writes to holes "
 					    "fail. Free some space."
@@ -51,7 +45,7 @@ const char *cn_condition_text(void)
 {
 	static char text[CONDITION_LEN];
 	struct coronet_replica_status status = {0};
-	const char *state = cn_nbd_server.is_admitted && !lacks_upgrade() ? "ready" : "waiting";
+	const char *state = cn_nbd_server.is_admitted ? "ready" : "waiting";
 	const char *explanation;
 
 	(void)coronet_replica_status(cn_nbd_server.group, &status); /* it is a replica */

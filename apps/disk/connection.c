@@ -22,6 +22,8 @@
 #define STALL_READY_MS   10000u
 /** A handshake waits so long for its fence [ms]. */
 #define HANDSHAKE_MS 200u
+/** A client that waits so long to be admitted has the cause logged [ms]. */
+#define WAIT_REPORT_MS 5000u
 
 struct request {
 	struct cn_connection *client;
@@ -126,9 +128,6 @@ static int submit(
 				return 0;
 			}
 		}
-		if (is_write) {
-			record.kind = client->id != 0 ? CN_RECORD_WRITE : CN_RECORD_EXTENT;
-		}
 		record.client = record.kind < CN_RECORD_CONNECT ? client->id : record.client;
 		record.seen = client->seen;
 		if (cn_nbd_server_submit(record, submission)) {
@@ -211,6 +210,16 @@ static bool has_earlier_writes(const struct cn_connection *client)
 	       TAILQ_FIRST(&cn_open_writes.list)->ticket <= client->last_ticket;
 }
 
+/** A client sees only a slow disk, so the log has to tell the cause. It does so once for each. */
+static void report_wait(const struct request *request)
+{
+	if (!cn_nbd_server.is_admitted && !request->client->has_reported_wait &&
+		cn_disk_now_ms() - request->progress_ms >= WAIT_REPORT_MS) {
+		request->client->has_reported_wait = true;
+		nbdkit_error("a client waits: %s", cn_condition_text());
+	}
+}
+
 static int admit(struct request *request, bool writes)
 {
 	const struct cn_record only_fences = {
@@ -219,11 +228,12 @@ static int admit(struct request *request, bool writes)
 	int rc = 0;
 
 	while (rc == 0) {
-		const bool fences = cn_copy.applied.state.size != 0 && !client->is_read_only;
+		const bool fences = !client->is_read_only;
 		const bool takes = fences && writes && client->id == 0;
 
 		if (!cn_nbd_server.is_admitted || client->is_fencing ||
 			has_earlier_writes(client) || (takes && is_taking)) {
+			report_wait(request);
 			rc = await_poll(request) ? 0 : -ESHUTDOWN;
 		} else if (fences && client->opened == 0) {
 			rc = fence(request, only_fences, &client->opened);
@@ -298,12 +308,6 @@ static int greet(struct cn_connection *client)
 		nbdkit_error("a client is refused: %s", cn_condition_text());
 		return -EIO;
 	}
-	if (is_exclusive && rc == 0 && client->opened == 0) {
-		nbdkit_error(
-			"a client is refused, since the disk has no fence before its upgrade; "
-			"start all its nodes in a release after 0.3.0, or write exclusive=false");
-		return -EPERM;
-	}
 	return request.is_optional ? 0 : rc;
 }
 
@@ -336,16 +340,10 @@ void cn_connection_close(struct cn_connection *client)
 
 /** Takes the next record off the front of a range. An erase is a single record, so that no fence
  * can split it. */
-static struct cn_record take_piece(const struct cn_connection *client, struct cn_record *range)
+static struct cn_record take_piece(struct cn_record *range)
 {
-	static uint8_t zeros[CN_NBD_DATA_MAX];
 	struct cn_record piece = *range;
 
-	/* An extent keeps its space only if it has data. */
-	if (piece.kind == CN_RECORD_ALLOCATE && client->id == 0) {
-		piece.kind = CN_RECORD_WRITE;
-		piece.data = zeros;
-	}
 	if (piece.data != NULL && piece.len > CN_NBD_DATA_MAX) {
 		/* A page that is cut in two would have to be read, and may be unreadable. */
 		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_VOLUME_BLOCK_LEN;
@@ -369,7 +367,7 @@ static int commit(struct request *request, struct cn_record range)
 		if (range.len != 0 && n_sent - n_decided < (is_fenced ? 1 : PIECES_MAX)) {
 			const size_t i = n_sent++ % PIECES_MAX;
 
-			pieces[i] = take_piece(request->client, &range);
+			pieces[i] = take_piece(&range);
 			rc = submit(request, pieces[i], &sent[i]);
 		} else {
 			const size_t i = n_decided++ % PIECES_MAX;

@@ -13,15 +13,16 @@
 
 /** One connection. The server's lock guards what changes. */
 struct cn_connection {
-	bool is_read_only;    /**< and so it fences nobody */
-	bool is_frozen;       /**< it reads `frozen` */
-	bool is_fencing;      /**< one of its requests is logging a CONNECT */
-	bool is_stale;        /**< it took the disk after `reads` had changed, and may not write */
-	uint64_t opened;      /**< the index of its fence; 0 until that is accepted */
-	uint64_t id;          /**< cn_record.client; 0 until it first writes */
-	uint64_t seen;        /**< cn_record.seen */
-	uint64_t last_ticket; /**< of the writes that this node had begun when it connected */
-	uint64_t size;        /**< of the disk when it connected [bytes] */
+	bool is_read_only; /**< and so it fences nobody */
+	bool is_frozen;    /**< it reads `frozen` */
+	bool is_fencing;   /**< one of its requests is logging a CONNECT */
+	bool is_stale;     /**< it took the disk after `reads` had changed, and may not write */
+	bool has_reported_wait;   /**< the log has told why it is not admitted */
+	uint64_t opened;          /**< the index of its fence; 0 until that is accepted */
+	uint64_t id;              /**< cn_record.client; 0 until it first writes */
+	uint64_t seen;            /**< cn_record.seen */
+	uint64_t last_ticket;     /**< of the writes that this node had begun when it connected */
+	uint64_t size;            /**< of the disk when it connected [bytes] */
 	struct cn_read_set reads; /**< before its first write */
 	struct cn_frozen frozen;
 };
@@ -31,7 +32,7 @@ struct cn_connection {
  * long, it is left to the first request, unless the disk is exclusive.
  *
  * @param client zero but for `is_read_only` and `is_frozen`
- * @return -EPERM: the disk cannot be exclusive yet; -EIO: this node is barred
+ * @return -EIO: this node is barred
  * @role any
  */
 int cn_connection_open(struct cn_connection *client);

@@ -5,7 +5,6 @@
 #include "apps/disk/freeze.h"
 #include "apps/disk/lookahead.h"
 #include "apps/disk/staleness.h"
-#include "apps/disk/upgrade.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -102,8 +101,8 @@ static struct cn_record clip(struct cn_record record)
 	if (!cn_record_fits(&record, size)) {
 		if (!cn_copy.is_clipped) {
 			nbdkit_error("%s: a write at %" PRIu64
-				     " does not fit the volume; the log grows until all nodes run "
-				     "with the same size=, in a release after 0.3.0",
+				     " does not fit the volume; the log grows until a majority "
+				     "of the voters runs with the same size=",
 				cn_settings.dir, record.offset);
 		}
 		cn_copy.is_clipped = true;
@@ -239,8 +238,7 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
  * is older than `index` meets that: its replica has resumed from the label. If it waited until it
  * is up to date, it could wait for a commit that needs this very snapshot.
  *
- * A clipped volume may lack writes, unless a majority has its size: that size is the one that the
- * upgrade will log. It must not wait for the upgrade, which needs every voter to be filled first.
+ * A clipped volume may lack writes, until the log has this node's size.
  *
  * @return why this node gives no snapshot; NULL: it does
  */
@@ -250,9 +248,8 @@ static const char *snapshot_obstacle(void)
 		(cn_copy.origin == CN_VOLUME_OUTDATED && cn_copy.applied.index == 0)) {
 		return "the volume may be an old copy; start a node that has a current one";
 	}
-	return cn_copy.is_clipped && !cn_upgrade_has_majority()
-		       ? "a write did not fit the volume; give all nodes the same size="
-		       : NULL;
+	return cn_copy.is_clipped ? "a write did not fit the volume; give all nodes the same size="
+				  : NULL;
 }
 
 /**
@@ -453,10 +450,6 @@ void cn_copy_open(struct coronet_replica_config *config)
 	}
 	if (cn_copy.origin == CN_VOLUME_CHECKPOINTED && cn_settings.device == NULL) {
 		judge_file(&found);
-	}
-	/* The upgrade is the record that gives an adopted image its first checkpoint. */
-	if (cn_copy.origin == CN_VOLUME_IMAGE && !cn_settings.upgrade) {
-		cn_disk_exit(CN_EXIT_REFUSED, "an image cannot be adopted with upgrade=false");
 	}
 	config->own_state = true;
 	config->snapshot_begin = snapshot_begin;

@@ -22,7 +22,7 @@ static struct label {
 	uint64_t id, len;
 	uint8_t checkpoint[CN_CHECKPOINT_LEN];
 } label;
-_Static_assert(offsetof(struct label, checkpoint) == 24, "0.5.0 writes only what precedes it");
+_Static_assert(offsetof(struct label, checkpoint) == 24, "layout on disk");
 
 static int device_fd;
 static int block_len;

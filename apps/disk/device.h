@@ -38,7 +38,7 @@ void cn_device_require(uint64_t len);
 /** Syncs the device, and then stores the length. 0 also clears the checkpoint. @role owner */
 void cn_device_set_len(uint64_t len);
 
-/** @return the label's checkpoint, which 0.5.0 and older leave as it is @role owner */
+/** @return the label's checkpoint, which says nothing beside a CN_INDEX_BARE @role owner */
 struct cn_checkpoint cn_device_checkpoint(void);
 
 /** The device must be synced up to the checkpoint. @role owner */

@@ -7,10 +7,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/** Little-endian. 0.4.0 and 0.5.0 read and write only `checkpoint`, and 0.3.0 its first word. */
+/** Little-endian. A bare index has only `checkpoint`, or only the first word of that. */
 struct stored_index {
 	uint8_t checkpoint[CN_CHECKPOINT_LEN];
-	uint64_t index; /**< the checkpoint's again, unless such a release has written since */
+	uint64_t index; /**< the checkpoint's again, unless a bare one has overwritten that since */
 	uint64_t replay_end;
 	struct cn_stored_witnesses witnesses;
 };

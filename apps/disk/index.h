@@ -12,7 +12,7 @@
 
 enum cn_index_form {
 	CN_INDEX_EMPTY,
-	/** 0.5.0 or older wrote the checkpoint, and has not kept witnesses or label up to date. */
+	/** Only the checkpoint counts: its writer kept neither witnesses nor label up to date. */
 	CN_INDEX_BARE,
 	CN_INDEX_VERIFIABLE,
 };

@@ -1,10 +1,10 @@
 # The replicated disk: a plugin for nbdkit, its unit, and its resource agent for Pacemaker.
 # apps/examples joins these files in this order, so their static names must differ.
 disk_sources = files('settings.h', 'record.h', 'witness.h', 'index.h', 'device.h', 'deferred.h',
-  'volume.h', 'lookahead.h', 'freeze.h', 'staleness.h', 'copy.h', 'upgrade.h', 'server.h',
+  'volume.h', 'lookahead.h', 'freeze.h', 'staleness.h', 'copy.h', 'census.h', 'server.h',
   'condition.h', 'connection.h', 'privacy.h', 'privacy.c',
   'settings.c', 'record.c', 'witness.c', 'index.c', 'device.c',
-  'deferred.c', 'volume.c', 'lookahead.c', 'freeze.c', 'staleness.c', 'copy.c', 'upgrade.c',
+  'deferred.c', 'volume.c', 'lookahead.c', 'freeze.c', 'staleness.c', 'copy.c', 'census.c',
   'server.c', 'condition.c', 'connection.c', 'plugin.c')
 dep_nbdkit = dependency('nbdkit', required: false)
 if not dep_nbdkit.found()

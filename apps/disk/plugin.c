@@ -171,8 +171,7 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 		"replicas=N      with how many nodes the disk begins (3)\n"
 		"exclusive=false several connections may write at once, and none is barred\n"
 		"cleartext=true  clients from a network need no TLS, and so no key\n"
-		"grow=true       a larger size= enlarges the disk on all nodes\n"
-		"upgrade=false   keep the log readable for the plugin of 0.3.0",
+		"grow=true       a larger size= enlarges the disk on all nodes",
 	.config = cn_settings_parse,
 	.config_complete = cn_settings_check,
 	.get_ready = cn_nbd_server_prepare,

@@ -19,12 +19,12 @@
 
 /** The numbers are stored. */
 enum cn_record_kind {
-	CN_RECORD_EXTENT = 0,   /**< the only kind of 0.3.0: a write that no fence stops */
+	CN_RECORD_EXTENT = 0,   /**< a snapshot's chunk; in a log, a write that no fence stops */
 	CN_RECORD_WRITE = 1,    /**< without data, the range becomes a hole */
 	CN_RECORD_ALLOCATE = 2, /**< the range becomes zeros, and keeps its space */
 	CN_RECORD_CONNECT = 3,  /**< a client has come: the fence */
 	CN_RECORD_CONNECT_EXCLUSIVE = 4,
-	CN_RECORD_SIZE = 5,  /**< the size goes from `offset` to `len`; from 0: the upgrade */
+	CN_RECORD_SIZE = 5,  /**< the size goes from `offset` to `len`; at first from 0 */
 	CN_RECORD_STATE = 6, /**< a snapshot's first chunk; the data is a cn_disk_state */
 	CN_N_RECORD_KINDS
 };
@@ -38,9 +38,9 @@ struct cn_record {
 	const void *data; /**< [len], or NULL */
 };
 
-/** What all nodes hold besides the volume. All zero until the upgrade. */
+/** What all nodes hold besides the volume. All zero until the log has a size. */
 struct cn_disk_state {
-	uint64_t size, first_size; /**< now, and at the upgrade [bytes] */
+	uint64_t size, first_size; /**< now, and at first [bytes] */
 	uint64_t fence;            /**< the index of the last CONNECT */
 	uint64_t fence_server;     /**< which sent that record */
 	uint64_t fence_before;     /**< the index of the last CONNECT of any other server */

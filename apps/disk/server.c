@@ -2,9 +2,9 @@
 /* The replica and its two threads; see server.h. */
 #include "apps/disk/server.h"
 
+#include "apps/disk/census.h"
 #include "apps/disk/condition.h"
 #include "apps/disk/deferred.h"
-#include "apps/disk/upgrade.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -119,19 +119,16 @@ static int settle_size(void)
 	cn_nbd_server.is_ready = status.state == CORONET_REPLICA_READY && !cn_copy_is_in_doubt();
 	cn_nbd_server.is_barred = status.reason == CORONET_REASON_DIFFERS;
 	if (logged == 0) {
-		const enum cn_upgrade upgrade = cn_upgrade_poll(&status, &fd);
-
-		is_due = upgrade == CN_UPGRADE_DUE;
-		cn_nbd_server.is_admitted = cn_nbd_server.is_ready && upgrade == CN_UPGRADE_BLOCKED;
+		is_due = cn_census_poll(&status, &fd);
 	} else {
-		cn_upgrade_leave();
+		cn_census_leave();
 		/* A replica that is catching up may yet find that the disk has grown. */
 		if (is_due && !cn_settings.grow &&
 			(cn_nbd_server.is_ready || status.reason == CORONET_REASON_NOT_ADDED)) {
 			cn_volume_refuse_size(logged);
 		}
-		cn_nbd_server.is_admitted = cn_nbd_server.is_ready && !is_due;
 	}
+	cn_nbd_server.is_admitted = cn_nbd_server.is_ready && cn_settings.size <= logged;
 	if (is_due && cn_nbd_server.is_ready && resize.number == 0) {
 		const struct cn_record record = {
 			.kind = CN_RECORD_SIZE, .offset = logged, .len = cn_settings.size};
@@ -158,7 +155,7 @@ static void note_termination(int number)
 static void terminate(void)
 {
 	if (cn_nbd_server.n_clients != 0 || cn_deferred_any()) {
-		cn_upgrade_leave();
+		cn_census_leave();
 		(void)coronet_leave(cn_nbd_server.group);
 		cn_volume_before_change(NULL); /* no backup completes a read without the lock */
 		cn_volume_finish_erases(0, UINT64_MAX);
@@ -188,10 +185,6 @@ static void start_replica(void)
 {
 	replica_config.state_index = cn_copy.applied.index;
 	cn_nbd_server.group = join_group(cn_settings.group);
-	if (cn_settings.upgrade && cn_copy.applied.state.size == 0) {
-		/* Early, so that the other voters wait for this one. Each poll tries again. */
-		(void)cn_upgrade_join();
-	}
 	if (coronet_replicate(cn_nbd_server.group, &replica_config) != CS_OK) {
 		cn_disk_exit(CN_EXIT_FAILED, "cannot become a replica: %s",
 			coronet_replica_explain(cn_nbd_server.group));
@@ -208,7 +201,7 @@ static bool restart_if_outdated(void)
 	if (!cn_copy_detect_outdated(&status)) {
 		return false;
 	}
-	cn_upgrade_leave();
+	cn_census_leave();
 	(void)coronet_leave(cn_nbd_server.group);
 	start_replica();
 	return true;
@@ -341,7 +334,7 @@ void cn_nbd_server_stop(void)
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	pthread_join(poller, NULL);
 	pthread_join(checkpointer, NULL);
-	cn_upgrade_leave();
+	cn_census_leave();
 	(void)coronet_leave(cn_nbd_server.group);
 	cn_volume_finish_erases(0, UINT64_MAX);
 }

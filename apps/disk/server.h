@@ -30,7 +30,7 @@ extern struct cn_nbd_server {
 	pthread_cond_t polled; /**< signalled at least every 100 ms */
 	coronet_group_t group;
 	bool is_ready;      /**< the replica has a majority, and has caught up */
-	bool is_admitted;   /**< and this node's size is not in doubt */
+	bool is_admitted;   /**< and the log has a size, which is at least size= */
 	bool is_barred;     /**< the replica differs from the majority, so it only votes */
 	uint64_t last_read; /**< the number of the latest read that has ended */
 	uint64_t n_failed_reads;

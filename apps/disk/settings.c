@@ -9,8 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct cn_settings cn_settings = {
-	.group = "disk", .replicas = 3, .exclusive = true, .upgrade = true};
+struct cn_settings cn_settings = {.group = "disk", .replicas = 3, .exclusive = true};
 
 static int parse_flag(const char *value, bool *ret)
 {
@@ -53,7 +52,9 @@ int cn_settings_parse(const char *key, const char *value)
 		return parse_flag(value, &cn_settings.grow);
 	}
 	if (strcmp(key, "upgrade") == 0) {
-		return parse_flag(value, &cn_settings.upgrade);
+		nbdkit_error("upgrade= is no parameter, since every disk has a fence; remove it on "
+			     "all nodes");
+		return -1;
 	}
 	nbdkit_error("unknown parameter %s; see --help", key);
 	return -1;
@@ -63,12 +64,6 @@ int cn_settings_check(void)
 {
 	if (cn_settings.dir == NULL || cn_settings.size == 0) {
 		nbdkit_error("dir= and size= are required");
-		return -1;
-	}
-	if (!cn_settings.upgrade && (cn_settings.exclusive || cn_settings.grow)) {
-		nbdkit_error(
-			"a disk with upgrade=false can neither fence a client nor grow; remove "
-			"upgrade=false, or write exclusive=false and no grow=true");
 		return -1;
 	}
 	(void)snprintf(cn_settings.replica_dir, sizeof cn_settings.replica_dir, "%s/replica",

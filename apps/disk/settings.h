@@ -30,7 +30,6 @@ extern struct cn_settings {
 	bool exclusive;
 	bool cleartext; /**< clients from a network need no TLS */
 	bool grow;
-	bool upgrade;
 } cn_settings;
 
 enum cn_exit_status {

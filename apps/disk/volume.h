@@ -74,7 +74,7 @@ void cn_volume_finish_erases(uint64_t offset, uint64_t len);
 
 /**
  * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
- * is as sparse as the snapshot's source, whatever release that runs.
+ * is as sparse as the snapshot's source.
  *
  * @role owner
  */

@@ -20,7 +20,7 @@ class Disk:
     """A cluster whose nodes each serve the disk at a socket; a context manager."""
 
     def __init__(self, build, size, folder=None, **cluster):
-        # The plugin as one file, which every release builds. test_disk_manual.py runs the other.
+        # The plugin as one file. test_disk_manual.py runs the other.
         self.plugin = os.path.join(build, "apps", "examples", "replicated_disk.so")
         for tool in ("nbdkit", "nbdcopy", "qemu-io", "fio"):
             if shutil.which(tool) is None or not os.path.exists(self.plugin):
@@ -54,7 +54,7 @@ class Disk:
 
     def command(self, node, size=None):
         plugin = self.plugins.get(node, self.plugin)
-        # The plugins of the releases allow several writers by default.
+        # The plugin of 0.9.0 allows several writers by default.
         writers = ["exclusive=false"] * (self.has_several_writers and plugin == self.plugin)
         return [*self.prefixes.get(node, ()), "nbdkit", "-f", "-U", self.socket(node), plugin,
                 f"dir={self.dir(node)}", f"size={size or self.size}", *writers,

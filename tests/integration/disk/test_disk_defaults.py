@@ -15,7 +15,7 @@ import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal, expect_safe
-from nbd_disk import NODES, connect, everywhere, expect_end, part
+from nbd_disk import connect, everywhere, expect_end, part
 
 SIZE = 8 << 20
 TOTEM = {"token": 1000, "token_coefficient": 0}
@@ -105,17 +105,19 @@ def a_virtual_machine_migrates(disk, _args):
             expect_safe(done.returncode == 0, f"the target could not write {form}: {done.stdout}")
 
 
-def a_disk_without_a_fence_must_be_asked_for(disk, _args):
-    disk.parameters = dict.fromkeys(NODES, ["upgrade=false"])
+def a_new_disk_says_why_it_waits(disk, _args):
+    disk.parameters[1] = ["upgrade=false"]
     disk.start(1)
-    expect_end(disk, 1, "write exclusive=false")
-    disk.parameters[1] = ["upgrade=false", "exclusive=false"]
-    del disk.parameters[2], disk.parameters[3]
-    disk.start(*NODES)
-    connect(disk, 1).write(0, b"asked for")
-    expect(run("nbdinfo", disk.uri(2)).returncode != 0, "node 2 takes a client without a fence")
-    expect("write exclusive=false" in disk.errors(2), "the log does not name the parameter")
-    everywhere(disk, 0, b"asked for")
+    expect_end(disk, 1, "remove it on all nodes")
+    disk.parameters[1] = ["exclusive=false"]
+    disk.start(1)
+    client = connect(disk, 1)
+    client.send(nbd.WRITE, data=b"first")
+    vsrun.wait_for(lambda: "a client waits: Replica 1 of disk is waiting. " in disk.errors(1), 60,
+                   "the log has no cause")
+    disk.start(2, 3)
+    expect_equal("the write's error", client.error(), 0)
+    everywhere(disk, 0, b"first")
 
 
 if __name__ == "__main__":
@@ -123,4 +125,4 @@ if __name__ == "__main__":
         *(part(function, SIZE, totem=TOTEM) for function in (
             a_client_that_wakes_changes_nothing, an_unknown_export_is_refused,
             nbdcopy_asks_for_several_connections, a_virtual_machine_migrates)),
-        part(a_disk_without_a_fence_must_be_asked_for, SIZE, (), totem=TOTEM)])
+        part(a_new_disk_says_why_it_waits, SIZE, (), totem=TOTEM)])

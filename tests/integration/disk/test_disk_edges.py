@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The replicated disk at its edges: clients that move, nodes that do not fit, what NBD demands of a
-server, and the plugin of 0.3.0."""
+"""The replicated disk at its edges: clients that move, nodes that do not fit, and what NBD demands
+of a server."""
 
 import concurrent.futures
 import contextlib
@@ -14,7 +14,7 @@ import signal
 import subprocess
 import time
 
-import harness
+import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
 from checks import expect, expect_equal, expect_safe
@@ -24,7 +24,6 @@ MIB = 1 << 20
 SIZE = 64 * MIB
 # Long, so that a link returns before the ring drops its node.
 TOTEM = {"token": 3000, "token_coefficient": 0}
-RELEASE_0_3_0 = "d68ae5d6"
 
 
 def volume(disk, node):
@@ -302,57 +301,13 @@ def a_snapshot_without_room(disk, _args):
     frozen.request(nbd.READ, 0, errno.EIO, length=512)
 
 
-def old_plugin(disk, args):
-    source = subprocess.run(["git", "-C", harness.ROOT, "show",
-                             f"{RELEASE_0_3_0}:apps/examples/replicated_disk.c"],
-                            capture_output=True, check=False)
-    if source.returncode != 0:
-        raise vsrun.NotRun("release 0.3.0 is not in the git history; use a full clone")
-    path = os.path.join(disk.cluster.dir, "old.so")
-    subprocess.run(["cc", "-shared", "-fPIC", f"-I{harness.ROOT}/ipc-shm/include", "-xc", "-", "-o",
-                    path, f"-L{args.build}/ipc-shm/lib/coronet", "-lcoronet"], input=source.stdout,
-                   check=True)
-    return path
-
-
-def logged_size(disk, node):
-    return int.from_bytes(pathlib.Path(disk.dir(node), "index").read_bytes()[8:16], "little")
-
-
-@several_writers
-def upgraded_node_by_node(disk, args):
-    """Node 3 is away while all that run are new, and must still be able to return as it was."""
-    old = old_plugin(disk, args)
-    disk.plugins = dict.fromkeys(NODES, old)
-    disk.start(*NODES)
-    connect(disk, 1).write(0, b"from 0.3.0")
-    vsrun.wait_for(lambda: all(os.path.getsize(f"{disk.dir(n)}/index") for n in NODES), 60,
-                   "the volumes are not synced")
-    steps = [(1, disk.plugin), (2, disk.plugin), (3, old)]
-    steps += [(3, disk.plugin, "upgrade=false"), (3, old)] * args.full
-    for node, plugin, *parameters in (*steps, (3, disk.plugin)):
-        with writing(disk, *(n for n in NODES if n != node)):
-            disk.kill_servers(node)
-            connect(disk, node % 3 + 1).request(nbd.ZERO, 4096, length=4096, flags=nbd.NO_HOLE)
-            disk.plugins[node], disk.parameters[node] = plugin, parameters
-            disk.start(node)
-            everywhere(disk, 0, b"from 0.3.0")
-    vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
-    expect(not any(volume(disk, n).with_suffix(".unknown").exists() for n in NODES),
-           "a volume of 0.3.0 was set aside")
-
-
 def an_adopted_image_without_an_index(disk, args):
-    """0.3.0 stores none until the first write. Beside other voters such a volume is not trusted."""
+    """Beside other voters such a volume is not trusted."""
     coronet = [f"{args.build}/apps/coronet/coronet", "replica"]
     os.mkdir(disk.dir(1))
     volume(disk, 1).write_bytes(b"an image".ljust(SIZE, b"\0"))
     disk.cluster.run(1, [*coronet, "create", "disk", f"{disk.dir(1)}/replica"])
-    for disk.plugins[1] in (old_plugin(disk, args), disk.plugin):
-        disk.kill_servers(*disk.servers)
-        disk.start(1)
-        everywhere(disk, 0, b"an image")
-    disk.start(2)
+    disk.start(1, 2)
     disk.cluster.run(1, [*coronet, "add", "--timeout", "60", "disk", "2"])
     disk.kill_servers(1)
     os.unlink(f"{disk.dir(1)}/index")
@@ -362,54 +317,14 @@ def an_adopted_image_without_an_index(disk, args):
     expect_safe(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
 
 
-@several_writers
-def an_old_node_with_another_size(disk, args):
-    disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
-    disk.start(*NODES)
-    connect(disk, 3).write(600 * MIB, b"beyond")
-    connect(disk, 1).write(0, b"alive")
-    disk.kill_servers(*NODES)
-    shutil.rmtree(disk.dir(3))
-    disk.plugins, disk.parameters = {}, {}
-    disk.start(*NODES)
-    everywhere(disk, 0, b"alive")
-    vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
-
-
-@several_writers
-def clipped_volumes_fill_the_odd_node(disk, args):
-    """The upgrade waits for node 3, which needs a snapshot of a volume that it has overrun."""
-    disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
-    disk.start(*NODES)
-    client = connect(disk, 1)
-    client.write(0, b"alive")
-    while any(list(pathlib.Path(disk.dir(n)).glob("replica/segment-*001")) for n in (1, 2)):
-        client.write(MIB, b"x" * 4 * MIB)
-    connect(disk, 3).write(600 * MIB, b"beyond")
-    everywhere(disk, 0, b"alive")
-    disk.kill_servers(3)
-    shutil.rmtree(disk.dir(3))
-    disk.plugins, disk.parameters = {}, {}
-    disk.start(3)
-    vsrun.wait_for(lambda: logged_size(disk, 1) == SIZE, 60, "no upgrade")
-    everywhere(disk, 0, b"alive")
-
-
-def snapshots_between_releases(disk, args):
-    """Node 2 is filled by 0.3.0, and then fills it, with few searches for holes."""
+def a_refill_seldom_searches_for_holes(disk, _args):
     if not shutil.which("strace"):
         raise vsrun.NotRun("needs strace")
-    data, trace = os.urandom(4 * MIB) + bytes(4 * MIB), pathlib.Path(disk.cluster.dir, "trace")
-    disk.plugins = dict.fromkeys((1, 3), old_plugin(disk, args))
-    disk.start(*NODES)
+    data, trace = os.urandom(4 * MIB), pathlib.Path(disk.cluster.dir, "trace")
     client = connect(disk, 1)
-    client.write(0, data[:4 * MIB])
+    client.write(0, data)
     while any(list(pathlib.Path(disk.dir(n)).glob("replica/segment-*001")) for n in NODES):
-        client.write(0, data[:4 * MIB])
-    disk.kill_servers(2)
-    shutil.rmtree(disk.dir(2))
-    disk.start(2)
-    everywhere(disk, 0, data)
+        client.write(0, data)
     disk.kill_servers(1, 3)
     volume(disk, 1).unlink()
     with subprocess.Popen(["strace", "-f", "-e", "lseek", "-o", trace, "-p",
@@ -417,7 +332,7 @@ def snapshots_between_releases(disk, args):
         try:
             tracer.stderr.readline()
             disk.start(1)
-            everywhere(disk, 0, data)
+            everywhere(disk, 0, data + bytes(4 * MIB))
         finally:
             tracer.terminate()
     searches = trace.read_text(encoding="utf-8").count("SEEK_DATA")
@@ -434,15 +349,15 @@ def main():
         part(only_the_latest_client_writes, SIZE, (), totem=quick),
         *(part(function, SIZE, totem=TOTEM) for function in (
             two_writers_beside_new_clients,
-            zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still)),
+            zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still,
+            *[a_refill_seldom_searches_for_holes] * args.full)),
         part(writes_before_a_disconnect, SIZE, totem=TOTEM),
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             looking_takes_nothing_away, a_stale_reader_may_not_write,
             another_size_is_refused, an_image_is_refused,
-            trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
-            *[a_snapshot_without_room, only_holes_need_space] * args.full,
-            *[an_adopted_image_without_an_index, an_old_node_with_another_size,
-              clipped_volumes_fill_the_odd_node, snapshots_between_releases] * args.full))])
+            trimming_without_holes, a_request_for_too_much_space,
+            *[a_snapshot_without_room, only_holes_need_space,
+              an_adopted_image_without_an_index] * args.full))])
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The replicated disk's files and devices pass between today's plugin and those of the releases,
-in both directions, and none is refilled. test_disk_edges.py has the plugin of 0.3.0."""
+"""The replicated disk passes between today's plugin and that of the last release, node by node and
+in both directions. test_disk_stored.py has what earlier ones have stored."""
 
 import errno
 import glob
@@ -11,23 +11,23 @@ import subprocess
 import harness
 import nbd_client as nbd
 import vsrun
-from checks import expect_safe
-from media import Model
+from checks import expect_equal, expect_safe
 from nbd_disk import NODES, connect, everywhere, part
 from volumes import MIB, Volumes
 
 SIZE = 8 * MIB
 TOTEM = {"token": 3000, "token_coefficient": 0}
+RELEASE = "f5a253e8"  # 0.9.0
 MARK = b"only in this volume"
 
 
-def plugin_of(commit, disk, args):
+def released_plugin(disk, args):
     """Builds it from the git history, with today's library."""
-    folder = os.path.join(disk.cluster.dir, commit)
-    archive = subprocess.run(["git", "-C", harness.ROOT, "archive", commit, "apps/disk"],
+    folder = os.path.join(disk.cluster.dir, RELEASE)
+    archive = subprocess.run(["git", "-C", harness.ROOT, "archive", RELEASE, "apps/disk"],
                              capture_output=True, check=False)
     if archive.returncode != 0:
-        raise vsrun.NotRun(f"commit {commit} is not in the git history; use a full clone")
+        raise vsrun.NotRun(f"commit {RELEASE} is not in the git history; use a full clone")
     os.mkdir(folder)
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f"-I{folder}",
@@ -37,12 +37,12 @@ def plugin_of(commit, disk, args):
     return f"{folder}/plugin.so"
 
 
-def there_and_back(disk, args, commit, on_devices):
+def there_and_back(disk, args):
     """Each plugin overwrites what the other has written. A mark in each volume, of which the log
     knows nothing, would not survive a refill. In the end the first copies are put back."""
-    old = plugin_of(commit, disk, args)
-    marks = {1: SIZE - MIB, **dict.fromkeys(on_devices, SIZE)}
-    with Volumes(disk, on_devices) as volumes:
+    old = released_plugin(disk, args)
+    marks = {1: SIZE - MIB, 2: SIZE}
+    with Volumes(disk, [2]) as volumes:
         del volumes.content[SIZE - MIB:]
         copies = {}
         for plugin in [*[old] * args.full, disk.plugin, old, disk.plugin]:
@@ -62,28 +62,13 @@ def there_and_back(disk, args, commit, on_devices):
         volumes.put_back(copies)
         disk.start(*NODES)
         volumes.verify()
-        volumes.expect_alarms(1, len(on_devices), 0)
-
-
-def three_releases_share_erases(disk, args):
-    """No medium can erase. 0.8.0 sends a trim in steps, and only today's plugin defers zeros."""
-    disk.plugins = {1: plugin_of("05b5bbc3", disk, args), 2: plugin_of("9c7b3f45", disk, args)}
-    Model(disk, args.build)
-    disk.start(*NODES)
-    for node in NODES:
-        client = connect(disk, node)
-        for command, flags in (nbd.TRIM, 0), (nbd.ZERO, nbd.NO_HOLE):
-            client.write(0, b"x" * SIZE)
-            client.request(command, 512, length=SIZE - 1024, flags=flags)
-            client.write(MIB, b"y")
-            content = (b"x" * 512).ljust(MIB, b"\0") + b"y".ljust(SIZE - MIB - 512, b"\0")
-            everywhere(disk, 0, content + b"x" * 512)
+        volumes.expect_alarms(1, 1, 0)
 
 
 def upgraded_from_0_9_0(disk, args):
     """A client with two connections writes through a node of 0.9.0 while another node is upgraded.
     A client of the upgraded node then bars it."""
-    disk.plugins = dict.fromkeys(NODES, plugin_of("f5a253e8", disk, args))
+    disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
     disk.start(*NODES)
     for node in NODES:
         earlier = [connect(disk, node % 3 + 1) for _ in range(1 if node == 3 else 2)]
@@ -98,32 +83,45 @@ def upgraded_from_0_9_0(disk, args):
         everywhere(disk, node * MIB, b"meanwhile")
 
 
-def release_0_8_0(disk, args):
-    there_and_back(disk, args, "9c7b3f45", [2])
+def a_new_disk_beside_an_unfenced_node(disk, args):
+    """Today's majority fences the first write, and node 3 follows."""
+    disk.plugins[3], disk.parameters[3] = released_plugin(disk, args), ["upgrade=false"]
+    disk.start(*NODES)
+    for earlier in 1, 3:
+        client = connect(disk, earlier)
+        client.write(0, b"earlier")
+        connect(disk, 2).write(0, b"later")
+        client.write(0, b"barred", errno.EPERM)
+    everywhere(disk, 0, b"later")
 
 
-def release_0_7_0(disk, args):
-    there_and_back(disk, args, "05b5bbc3", [2])
-
-
-def release_0_6_0(disk, args):
-    there_and_back(disk, args, "35d324b2", [2])
-
-
-def release_0_5_0(disk, args):
-    there_and_back(disk, args, "74fd4c23", [2])
-
-
-def release_0_4_0(disk, args):
-    there_and_back(disk, args, "0c802306", [])
+def an_unfenced_disk_is_upgraded(disk, args):
+    """The first of today's nodes holds its client back, and says why. Node 3 serves throughout."""
+    disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
+    disk.parameters = dict.fromkeys(NODES, ["upgrade=false"])
+    disk.start(*NODES)
+    old, waiting = connect(disk, 3), None
+    for node in 1, 2:
+        old.write(node * MIB, b"unfenced")
+        disk.kill_servers(node)
+        del disk.plugins[node]
+        disk.parameters[node] = ["exclusive=false"]
+        disk.start(node)
+        if waiting is None:
+            waiting = connect(disk, 1)
+            waiting.send(nbd.WRITE, data=b"waited")
+            vsrun.wait_for(lambda: "without upgrade=false" in disk.errors(1), 60, "no cause")
+            old.expect(0, bytes(6))
+    expect_equal("the waiting client's error", waiting.error(), 0)
+    old.write(3 * MIB, b"fenced")
+    for offset, data in enumerate((b"waited", b"unfenced", b"unfenced", b"fenced")):
+        everywhere(disk, offset * MIB, data)
 
 
 def main():
-    args = vsrun.arguments(__doc__)
-    releases = [upgraded_from_0_9_0, release_0_8_0, release_0_5_0,
-                *[release_0_7_0, release_0_6_0, release_0_4_0,
-                  three_releases_share_erases] * args.full]
-    vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM) for function in releases])
+    vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
+        upgraded_from_0_9_0, there_and_back, a_new_disk_beside_an_unfenced_node,
+        an_unfenced_disk_is_upgraded)])
 
 
 if __name__ == "__main__":

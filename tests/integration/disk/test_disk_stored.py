@@ -30,8 +30,8 @@ def opens(archive, disk):
     form = stored.unpack(archive, folder)["form"]
     content = bytearray((folder / "content").read_bytes())
     content[MARK_OFFSET:MARK_OFFSET + len(MARK)] = MARK
-    # Node 3 of these forms has no sound copy.
-    nodes = {"adopted": (1,), "differs": (1, 2), "odd-size": (1, 2)}.get(form, NODES)
+    # A majority must suffice to fence an unfenced disk. Node 3 of two forms has no sound copy.
+    nodes = {"adopted": (1,), "files": NODES, "device": NODES}.get(form, (1, 2))
     label = (folder / "device2").read_bytes() if form == "device" else None
     latest_epoch = past(disk)[-24:]
     with Volumes(disk, [2] if label else []) as volumes:

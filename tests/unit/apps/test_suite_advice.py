@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "apps/bench
 
 import advice  # noqa: E402
 import page  # noqa: E402
-from steps import Suite  # noqa: E402
+from steps import Suite, SuiteError  # noqa: E402
 
 CURRENT = {"version": "Coronet 1.0.0", "can_advise": True}
 
@@ -24,10 +24,14 @@ class Hosts:
         return {name: self.answers[name] for name in requests}
 
 
-def results_of(hosts, answers):
-    suite = Suite(Hosts(answers), argparse.Namespace(
+def suite_of(hosts, answers):
+    return Suite(Hosts(answers), argparse.Namespace(
         hosts=list(hosts), **dict.fromkeys(("duration", "api", "spin", "rates", "sizes", "dir",
                                             "timeout"))))
+
+
+def results_of(hosts, answers):
+    suite = suite_of(hosts, answers)
     suite.results["hosts"] = hosts
     suite.ask_doctors()
     return suite.results
@@ -48,6 +52,13 @@ class Advice(unittest.TestCase):
         self.assertEqual(advice.paragraphs(results),
                          [["Nothing was found missing on b."],
                           ["Not checked: a (it runs Corosync)."]])
+
+    def test_host_that_is_too_old_is_refused(self):
+        host = dict.fromkeys(("node", "version", "transport", "driver", "pages"), "?")
+        suite = suite_of("ab", {})
+        suite.describe = lambda: {"a": host | CURRENT, "b": host}
+        with self.assertRaisesRegex(SuiteError, "b: its coronet-bench is older than 0.9.0"):
+            suite.prepare()
 
     def test_only_equal_findings_are_merged(self):
         results = results_of(dict.fromkeys("ab", CURRENT), {

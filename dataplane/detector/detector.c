@@ -138,7 +138,7 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 
 	cn_assert(conf->me == d->conf.me && conf->incarnation == d->conf.incarnation);
 	cn_assert(conf->interval_ns != 0 && conf->short_patience_ns > conf->interval_ns);
-	cn_assert(conf->patience_ns == 0 || conf->patience_ns >= conf->short_patience_ns);
+	cn_assert(conf->patience_ns >= conf->short_patience_ns);
 	/* Other nodes may still send at the old interval. */
 	for (uint32_t i = 0; i < d->n && conf->short_patience_ns < d->conf.short_patience_ns; i++) {
 		struct cn_detector_node *node = &d->node[i];
@@ -153,7 +153,7 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	d->conf = *conf;
 	head->votes = d->rule.needed != 0 ? d->rule.own_votes : conf->votes;
 	head->patience_ms = (uint32_t)(conf->patience_ns / CN_MS(1));
-	head->grants_patience = conf->patience_ns != 0;
+	head->grants_patience = true;
 	set_silence(d, cn_timeouts_silence(d));
 	d->lease_ns = d->lease_ns != 0 ? d->lease_ns : d->silence_ns;
 	head->config_version = conf->config_version;

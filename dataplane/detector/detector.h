@@ -41,7 +41,7 @@ struct cn_detector_conf {
 	uint32_t me;
 	uint64_t incarnation; /**< differs at each start of the daemon; 0: there is no detector */
 	cn_ns interval_ns;    /**< between two heartbeats */
-	cn_ns patience_ns;    /**< a silent member is kept so long; 0: the next, unannounced */
+	cn_ns patience_ns;    /**< a silent member is kept so long; at least the next */
 	cn_ns short_patience_ns; /**< the same beside a node that announces no patience */
 	cn_ns token_ns;          /**< a longer pause ends our ring; the unit of the hold-down */
 	cn_ns link_delay_ns;     /**< the least time until a member that has failed is back */
@@ -159,8 +159,8 @@ enum cn_merge_prospect cn_detector_merge_prospect(const struct cn_detector *d);
  * than ours; CN_NEVER if all have the same settings. O(n). @role owner */
 cn_ns cn_detector_hold_limit(const struct cn_detector *d);
 
-/** @return true if the ring goes on beside broken paths that its token does not take. No member is
- * then of a release up to 0.4.0. @role owner */
+/** @return true if the ring goes on beside broken paths that its token does not take.
+ * @role owner */
 bool cn_detector_tolerates_paths(const struct cn_detector *d);
 
 /** @return true if the control thread is to be pinged now; one ping at a time. @role owner */

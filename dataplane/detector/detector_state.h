@@ -28,7 +28,7 @@
 enum cn_detector_kind {
 	CN_KIND_UNKNOWN,
 	CN_KIND_WATCHED, /**< it sends heartbeats */
-	CN_KIND_CLASSIC  /**< Corosync, Coronet 0.1.0, or `failure_detection: classic` */
+	CN_KIND_CLASSIC  /**< Corosync, or `failure_detection: classic` */
 };
 
 /** The state of the ring that was installed last. */
@@ -224,8 +224,7 @@ static inline bool cn_detector_gave_way(
 	uint64_t ours = d->node[d->me].head.ring.seq;
 
 	return node->member && node->head.ring.seq > ours && node->head.quorum_seq <= ours &&
-	       !node->head.reports_quorum && !cn_detector_has_quorum(node) &&
-	       (node->head.flags & CN_HEARTBEAT_TRAILER) != 0;
+	       !node->head.reports_quorum && !cn_detector_has_quorum(node);
 }
 
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */

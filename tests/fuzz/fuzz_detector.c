@@ -74,6 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct cn_detector_conf conf = {.me = 1,
 		.incarnation = 1,
 		.interval_ns = CN_MS(20),
+		.patience_ns = CN_MS(200),
 		.short_patience_ns = CN_MS(200),
 		.token_ns = CN_MS(200),
 		.votes = 1};

@@ -58,9 +58,6 @@ class Row:
     # Nodes that no working ring can keep, and that are told so. Corosync may drop and tell fewer,
     # by having no working ring at all.
     must_drop: int = 0
-    # Harms that chance decides once nodes of the release, and no others, have dropped a node. They
-    # are not compared if both plays have dropped it.
-    by_chance: tuple = ()
     void: collections.abc.Callable = None  # one of voids.py
     early_by: int = 0  # seconds by which a dropped node may return sooner, whatever the share
     # The daemons have their default priority, so that other plays cannot keep them from a CPU.
@@ -159,8 +156,6 @@ def _figures(done, daemon):
 def _worse(row, coronet, reference):
     allowed = {harm: max(reference.get(harm, 0), row.must_drop)
                for harm in ("dropped", "told no quorum")}
-    if coronet.get("dropped") and reference.get("dropped"):
-        allowed |= {harm: max(reference.get(harm, 0), 1) for harm in row.by_chance}
     return harms.worse(coronet, reference | allowed, row.early_by)
 
 
@@ -208,9 +203,7 @@ class Plays:
             checks.met_stalls(*stalls)
         # Coronet's first, so that a failed play of the reference hides nothing Unsafe.
         coronet = _figures(ours, "Coronet")
-        # Where the reference has that harm by itself, Coronet is only compared with it.
-        is_compared = row.not_upgraded and row.reference != "Corosync"
-        checks.expect_safe(is_compared or not coronet.get("ran twice"),
+        checks.expect_safe(not coronet.get("ran twice"),
                            f"{TWICE}. Coronet: {harms.describe(coronet)}")
         # Until Coronet's play has been compared, it is not replaced.
         self.begun["Coronet"] = plays["Coronet"]

@@ -99,7 +99,7 @@ CASES = [
         faults.forced_quorum((3, 4), "-e", "3"), 4, device("ffsplit"), totem={"transport": "udpu"}),
     *(Row(f"case: beside a device, a node wakes, and its partner {state}",
           faults.wakes_beside_newcomer(state), 3, device("lms"), totem={"transport": "udpu"},
-          reference="0.8.0") for state in ("has stopped", "is cut off", "has restarted")),
+          reference="0.9.0") for state in ("has stopped", "is cut off", "has restarted")),
     Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
 ]
 

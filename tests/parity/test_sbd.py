@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Under watchdog-only sbd no resource runs twice, and no more hosts reboot than on Corosync.
 
-The stages of an upgrade are compared with the release alone.
-
 The resource takes a minute to stop. --full has no-quorum-policy stop and suicide: a short outage,
 and cuts in steps of 0 to 9 s on three and five nodes. It has crashes with a restart after 0 to
 12 s, also with a slow watchdog and with a quorum device, and a clean stop with a restart.
@@ -23,8 +21,6 @@ from votes import device
 
 # By then the host that is cut off has rebooted, and its resource runs elsewhere [s].
 TAKEOVER = 30
-# The nodes that still run the release. Node 3 is cut off, first from node 1.
-STAGES = ((3,), (1, 2), (1,), (2, 3))
 
 SHORT = ("slow watchdog, 3 nodes: another daemon crashes, and restarts after 2 s [udpu]",)
 LONG_COPIES = r"^(stop|slow watchdog), 3 nodes: (.* after [12] s|a plain cut) \[udpu?\]"
@@ -62,22 +58,6 @@ def table():
         yield Row(f"slow watchdog, 3 nodes: {case}", fault, hosts=sbd.Slow, shows="rebooted")
     yield Row("stop, 4 nodes: a path breaks that the token does not take",
               faults.broken_paths((1, 3)), 4, hosts=sbd.Sbd)
-    # Each release with a step that ends shortly before its patience.
-    for version, step in (("0.4.0", 2.5), ("0.5.0", 7.5)):
-        for old in STAGES:
-            for seconds in (0, step):
-                yield cut(f"upgrade, {version} on {' and '.join(map(str, old))}", 3, seconds,
-                          reference=version, not_upgraded=old)
-    for version in ("0.6.0", "0.7.0", "0.8.0"):
-        for old in STAGES:
-            for seconds in (1, 12):
-                # If both other nodes run 0.6.0, they drop the crashed daemon at once. Chance then
-                # decides in either play whether sbd reboots its host before it is back.
-                is_race = (version, old, seconds) == ("0.6.0", (1, 2), 1)
-                yield Row(f"upgrade, {version} on {' and '.join(map(str, old))}: node 3 "
-                          f"crashes for {seconds} s", faults.restart_and_wait(3, seconds),
-                          hosts=sbd.Sbd, reference=version, not_upgraded=old,
-                          by_chance=("rebooted", "ran twice") * is_race)
 
 
 if __name__ == "__main__":

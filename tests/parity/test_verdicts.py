@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A planted fault fails a row whose reference can be void, is told late, or is left to chance.
+"""A planted fault fails a row whose reference can be void, or is told late.
 
 No daemon runs here: the plays' figures are given.
 """
@@ -86,14 +86,7 @@ def no_echo():
                     ("Failed", figures(16, 9), early), ("Failed", figures(23, 16), early),
                     ("Failed", figures(24, 24), early), ("Failed", figures(16, 16), figures(9, 0)),
                     ("Failed", figures(16, 16) | DROPPED, early))
-
-
-def by_chance():
-    twice = {"ran twice": 1}
-    expect_verdicts(ROW(by_chance=("rebooted", "ran twice")),
-                    ("ok", DROPPED | twice, DROPPED), ("Unsafe", twice, DROPPED),
-                    ("Unsafe", DROPPED | twice, {}), ("Failed", DROPPED | {"rebooted": 2}, DROPPED))
-    expect_verdicts(ROW(), ("Unsafe", DROPPED | twice, DROPPED))
+    expect_verdicts(ROW(), ("Unsafe", DROPPED | {"ran twice": 1}, DROPPED))
 
 
 def repeats():
@@ -150,6 +143,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", help="parts whose names contain this text")
     checks.run_parts([(part.__name__, part)
-                      for part in (no_ring, told_late, fencing, no_echo, by_chance, repeats,
-                                   crashes, paced)],
+                      for part in (no_ring, told_late, fencing, no_echo, repeats, crashes, paced)],
                      parser.parse_known_args()[0].only)

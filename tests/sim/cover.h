@@ -81,7 +81,6 @@ enum cn_cover_fault {
 	X(LOAN, "tokens that a flood lent")                                          \
 	X(TRAILER, "parked tokens handed over in a frame")                           \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \
-	X(RELEASED, "synchronisations with a member of release 0.1.0")               \
 	X(LASTING, "runs with a lasting fault")                                      \
 	X(ACCELERATED, "frames that followed their token")                           \
 	X(TOKEN_AGAIN, "tokens sent again")                                          \

@@ -82,16 +82,15 @@ struct cn_sim_options {
 	struct cn_cpu_speed cpu;
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
-	cn_ns lease;    /**< 0: nobody announces the parked token */
-	cn_ns hot;      /**< the nodes' conf.hot_ns; 0: none of them polls */
-	cn_ns silence;  /**< of the failure detector; 0: no node has one */
-	cn_ns patience; /**< at least `silence`, which is the short one; 0: as in release 0.4.0 */
-	uint64_t impatient;   /**< by index: nodes whose patience is `silence` */
-	uint64_t release_040; /**< by index: nodes that announce no patience, and know no rivals */
-	cn_ns interval;       /**< between heartbeats; 0: a tenth of `silence` */
-	bool starts_at_once;  /**< no start delay, as on all transports but knet */
-	bool has_stale_pids;  /**< a daemon that starts knows that its predecessor has crashed */
-	bool counts_votes;    /**< a ring has quorum if it is a majority */
+	cn_ns lease;         /**< 0: nobody announces the parked token */
+	cn_ns hot;           /**< the nodes' conf.hot_ns; 0: none of them polls */
+	cn_ns silence;       /**< of the failure detector; 0: no node has one */
+	cn_ns patience;      /**< at least `silence`, which is the short one; 0: that one */
+	uint64_t impatient;  /**< by index: nodes whose patience is `silence` */
+	cn_ns interval;      /**< between heartbeats; 0: a tenth of `silence` */
+	bool starts_at_once; /**< no start delay, as on all transports but knet */
+	bool has_stale_pids; /**< a daemon that starts knows that its predecessor has crashed */
+	bool counts_votes;   /**< a ring has quorum if it is a majority */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;
@@ -107,11 +106,10 @@ struct cn_sim_options {
 	bool unicast;    /**< ordered frames go to the ring's members only, as with udpu */
 	bool embedded;   /**< nodes send before they deliver, as with a client in the poll thread */
 	uint64_t silent; /**< bit of its index: a node that announces nothing, as Corosync does */
-	uint64_t released;    /**< the same for a node with the features of Coronet 0.1.0 */
-	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
-	uint64_t sleeps;      /**< for one that, like 0.6.0, does not announce a hot ring */
-	uint64_t release_070; /**< for one without congestion control and interleaved frames */
-	uint64_t release_080; /**< for one whose SAFE messages take the long path in a hot ring */
+	uint64_t classic;      /**< the same for a node with `failure_detection: classic` */
+	uint64_t sleeps;       /**< for one with `idle: block`, which announces no hot ring */
+	uint64_t uncontrolled; /**< for one with `congestion_control: no` */
+	uint64_t no_hot_safe;  /**< for one that announces a hot ring without SAFE's short path */
 
 	struct cn_lasting lasting; /**< instead of `faults` */
 	cn_ns fault_period;        /**< mean time between two faults */

@@ -20,9 +20,9 @@ const char *cn_swarm_mode(enum cn_sim_mode mode)
 
 /** Runs with nodes that announce nothing [ppm]. */
 #define SILENT_SHARE 80000u
-/** Runs that may park the token, and those of them with a node of release 0.1.0 [ppm]. */
-#define PARK_SHARE     700000u
-#define RELEASED_SHARE 150000u
+/** Runs that may park the token, and those of them with a classic node [ppm]. */
+#define PARK_SHARE    700000u
+#define CLASSIC_SHARE 150000u
 /** Longest that the failure detector keeps a node out that has flapped [token timeouts]. */
 #define HOLD_DOWN_TOKENS 16u
 /** Runs with narrow paths [ppm]. */
@@ -259,7 +259,7 @@ static void draw_pacing(uint64_t seed, struct cn_sim_options *o)
 
 /**
  * Most runs may park the token, with a lease from a fraction of a round trip to many. In some the
- * clients act that often too, and some have a node of release 0.1.0 or 0.2.0. Drawn apart as well.
+ * clients act that often too, and some have a node without heartbeats. Drawn apart as well.
  */
 static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 {
@@ -274,19 +274,16 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 		o->load_period = o->lease * cn_rng_range(&r, 1, 2 * (uint64_t)o->n_nodes);
 		o->load_budget *= 2;
 	}
-	if (cn_rng_chance(&r, RELEASED_SHARE)) {
-		o->released = 1ul << cn_rng_below(&r, o->n_nodes);
-	}
-	if (cn_rng_below(&r, 4) == 0) {
-		o->no_trailers = 1ul << cn_rng_below(&r, o->n_nodes);
+	if (cn_rng_chance(&r, CLASSIC_SHARE)) {
+		o->classic = 1ul << cn_rng_below(&r, o->n_nodes);
 	}
 }
 
 /**
  * Every fifth seed has a hot ring, and so `--first 5 --step 5` runs only those. Its clients mostly
  * send what can be offered, and often enough for an offer to be open when a fault strikes. In some
- * runs one node sleeps, so that rings turn hot and back as it comes and goes, or is of release
- * 0.8.0. In half of the runs with short messages, most of those are SAFE.
+ * runs one node sleeps, so that rings turn hot and back as it comes and goes, or lacks SAFE's short
+ * path. In half of the runs with short messages, most of those are SAFE.
  */
 static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 {
@@ -301,8 +298,7 @@ static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 		return;
 	}
 	o->lease = o->hold / cn_rng_range(&r, 1, 3);
-	o->released = 0;
-	o->no_trailers = 0;
+	o->classic = 0;
 	o->sleeps = cn_rng_below(&r, 4) == 0 ? 1ul << cn_rng_below(&r, o->n_nodes) : 0;
 	if (cn_rng_below(&r, 4) != 0) {
 		o->burst_max = 1;
@@ -312,7 +308,7 @@ static void draw_hot(uint64_t seed, struct cn_sim_options *o)
 		o->safe_ppm =
 			half(&r) ? CN_MIN(o->safe_ppm, 100000u) : CN_MAX(o->safe_ppm, 500000u);
 	}
-	o->release_080 = cn_rng_below(&r, 8) == 0 ? 1ul << cn_rng_below(&r, o->n_nodes) : 0;
+	o->no_hot_safe = cn_rng_below(&r, 8) == 0 ? 1ul << cn_rng_below(&r, o->n_nodes) : 0;
 }
 
 /** In half of the runs the nodes have a failure detector. Drawn apart as well. */
@@ -347,7 +343,7 @@ static void draw_slow_readers(uint64_t seed, struct cn_sim_options *o)
 		return;
 	}
 	o->slow_readers = true;
-	o->released = 0;
+	o->classic = 0;
 	o->faults &= ~(1u << CN_FAULT_TINY | 1u << CN_FAULT_MIXED_MTU);
 	o->window_size = 40;
 	o->max_messages = 17;
@@ -367,14 +363,14 @@ static void draw_slow_readers(uint64_t seed, struct cn_sim_options *o)
 
 /**
  * In a sixth of the runs some clients send in bulk, so that faults meet interleaved frames and a
- * congestion window in use. Some runs have a node that knows neither. Drawn apart as well.
+ * congestion window in use. Some runs have a node that has turned both off. Drawn apart as well.
  */
 static void draw_sharing(uint64_t seed, struct cn_sim_options *o)
 {
 	struct cn_rng r = cn_rng_init(seed, 1618);
 
 	if (cn_rng_below(&r, 8) == 0) {
-		o->release_070 = 1ul << cn_rng_below(&r, o->n_nodes);
+		o->uncontrolled = 1ul << cn_rng_below(&r, o->n_nodes);
 	}
 	if (cn_rng_below(&r, 6) == 0 && o->n_nodes <= 9 && !o->slow_readers &&
 		!has(o, CN_FAULT_TINY)) {

@@ -15,7 +15,6 @@
  *   SLOW      a round trip takes up to half an interval more
  *   OUTSIDER  the grantor is no member of the old ring, or has given way
  *   MIXED     a node with a shorter patience may be proposed, or join the ring of the two
- *   OLD       the grantor is of release 0.5.0, and a third member may stop hearing the holder
  *   MERGES    the holder is patient, and the grantor may install a ring with it again
  *   DEVICE    the holder has the votes with a quorum device's, and hears an outsider once an interval.
  *             That one may be in the grantor's new ring, or have a quorum that was forced by hand
@@ -26,18 +25,10 @@
 
 #define GRACE    1
 #define INTERVAL (2 * GRACE)
-#ifdef OLD
-#define TIMEOUT  8 /* the two patiences must differ by more than an interval */
-#else
 #define TIMEOUT  6
-#endif
 #define SHORTER  4
 
-#ifdef OLD
-#define SHORT_BOUND  (2 * INTERVAL + GRACE)
-#else
 #define SHORT_BOUND  (INTERVAL + GRACE)
-#endif
 #define LONG_BOUND   (TIMEOUT + SHORT_BOUND)
 #define BOUND        (excepted -> LONG_BOUND : SHORT_BOUND)
 
@@ -54,11 +45,10 @@
 #define CLAIM            10
 #define LOST_CLAIM       11
 #define MEMBERS_ONLY     12
-#define SHORT_GRANT      13
-#define MERGE_GRACE      14
-#define MERGED_RING      15
-#define DEVICE_VOTE      16
-#define FORCED_QUORUM    17
+#define MERGE_GRACE      13
+#define MERGED_RING      14
+#define DEVICE_VOTE      15
+#define FORCED_QUORUM    16
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -91,13 +81,6 @@ byte held = TIMEOUT - 1, unsent, unbacked;
 bool waived, waiver_fresh, waiver_seen, paused;
 byte merging; /* ticks until the grace period begins */
 
-/* The third member: 0 while it hears the holder, then 1 plus the ticks since. Its last heartbeat
- * renews as late as FRESHNESS allows, which gives the longest lease. */
-byte third;
-#define THIRD_GAVE_UP (third > TIMEOUT)
-#define FIRST_LOSS    (1 + (INTERVAL + 1) + INTERVAL + TIMEOUT) /* first_loss_at(), as a value of it */
-#define OUTLASTED     (FIRST_LOSS + SHORTER)
-
 /* The quorum device, and the outsider. */
 #ifdef DEVICE
 bool has_device = true;
@@ -122,13 +105,7 @@ bool excepted; /* one of the cases in which docs/reference/fencing.md promises o
 #define RETURNS        RULE(WAIVER)
 #endif
 #define LEASE          (has_short_member && RULE(SHORTENING) -> SHORTER : TIMEOUT)
-#ifdef OLD
-#define GRANT          SHORTER
-#define MAY_LEAVE      (THIRD_GAVE_UP || unheard == TIMEOUT || !COUNTS(g_knows))
-#else
 #define GRANT          (has_short_member || (g_proposes_short && !RULE(MEMBERS_ONLY)) -> SHORTER : TIMEOUT)
-#define MAY_LEAVE      true
-#endif
 #define IS_BOUND       (COUNTS(g_knows) && granted > 0)
 #define HAS_LEFT       (ring == FORMING || ring == QUORUM)
 #define IS_BACKED      (has_device || (WANTS(h_stance) && h_counted && !waived && held > 0))
@@ -175,21 +152,6 @@ inline holder_sends()
 	waiver_seen = !waiver_fresh
 }
 
-/* cn_lease_compat_end(). A ring that has outlasted the third member's silence gets long leases
- * again, and so only the long bound. */
-inline holder_renews()
-{
-#ifdef OLD
-	if
-	:: third == 0 || third == OUTLASTED || !RULE(SHORT_GRANT) -> held = LEASE - 1
-	:: else -> held = MAX(held, MIN(LEASE, MAX(SHORTER, FIRST_LOSS - third)) - 1)
-	fi;
-	excepted = excepted || third == OUTLASTED
-#else
-	held = LEASE - 1
-#endif
-}
-
 /* allow_merge(). At the instant of the grantor's quorum, other nodes may still back the holder. */
 inline holder_allows_merge()
 {
@@ -218,7 +180,7 @@ inline holder_receives()
 #else
 		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
 #endif
-		holder_renews()
+		held = LEASE - 1
 	:: else
 	fi;
 	holder_takes(h_stance);
@@ -259,7 +221,6 @@ inline tick(pauses)
 	granted = LESS(granted);
 	merging = LESS(merging);
 	unheard = MIN(unheard + 1, TIMEOUT);
-	third = (third == 0 -> 0 : MIN(third + 1, OUTLASTED));
 	unsent = MIN(unsent + 1, INTERVAL);
 	untold = (has_device -> untold + 1 : 0);
 	waiver_fresh = false
@@ -274,7 +235,7 @@ end:	do
 	:: d_step { g_stance != DROPS -> grantor_takes(DROPS) }
 	:: d_step { g_stance != CHOOSES -> grantor_takes(CHOOSES) }
 	:: d_step { m_stance == 0 -> grantor_sends() }
-	:: d_step { !HAS_LEFT && MAY_LEAVE && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
+	:: d_step { !HAS_LEFT && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
 	:: d_step { ring == FORMING -> ring = QUORUM; outvoted = true }
 	:: d_step { !paused -> holder_takes(DROPS) }
 	:: d_step { !paused -> holder_takes(CHOOSES) }
@@ -316,9 +277,6 @@ end:	do
 		held = MIN(held, LEASE - 1); /* cn_lease_follow_patience() */
 		update_grant()
 	   }
-#endif
-#ifdef OLD
-	:: d_step { third == 0 -> third = 1 }
 #endif
 #ifdef MERGES
 	:: d_step { /* both have agreed on that ring, and its votes are never counted */

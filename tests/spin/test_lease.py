@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks the model of the quorum leases (lease.pml) exhaustively with spin, and shows that each
-rule is needed, mostly to end a second quorum in time. lease_echo.pml is the alternative."""
+rule is needed, mostly to end a second quorum in time."""
 
 import argparse
 import pathlib
@@ -18,7 +18,7 @@ RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "RUNNING_TIME": "PAUS
          "SHORTENING": "MIXED", "MEMBERS_ONLY": "MIXED",
          "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
          "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER",
-         "SHORT_GRANT": "OLD", "MERGE_GRACE": "MERGES", "MERGED_RING": "MERGES",
+         "MERGE_GRACE": "MERGES", "MERGED_RING": "MERGES",
          "DEVICE_VOTE": "DEVICE", "FORCED_QUORUM": "DEVICE"}
 # The rules whose absence breaks another assertion than the bound on two quorums.
 ASSERTIONS = {"FORCED_QUORUM": "has_device"}
@@ -31,10 +31,7 @@ SHORT_CASES = [*(("lease", faults, None) for faults in sorted(set(RULES.values()
 CASES = [*SHORT_CASES,
          *(("lease", f"{grantor} RESTARTS SLOW PAUSES MIXED", None)
            for grantor in ("ALONE", "OUTSIDER")),
-         ("lease", "MERGES RESTARTS SLOW PAUSES", None),
-         ("lease", "OLD RESTARTS SLOW", None),
-         ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
-         ("lease_echo", "NO_GAP", "new_ring")]
+         ("lease", "MERGES RESTARTS SLOW PAUSES", None)]
 
 
 def have_the_same_rules():

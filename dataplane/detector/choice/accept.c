@@ -369,7 +369,7 @@ void cn_accept_nodes(struct cn_detector *d)
 	cn_node_set_remove(&trusted, &culprits);
 	connect_usable(d, &trusted, refusals);
 	/* We wait for the paths of a second side, but not for its hold-down. A member that waits no
-	 * longer, or runs an older release, would meanwhile go with that side and leave us out. */
+	 * longer would meanwhile go with that side and leave us out. */
 	if (!cn_node_set_is_empty(&d->returning) && !has_sole_quorum(d, &(struct cn_node_set){0})) {
 		connect_usable(d, &trusted, refusals | SPARE_HELD);
 	}

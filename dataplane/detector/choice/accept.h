@@ -5,7 +5,7 @@
  * quorum comes first, so the refusals are dropped in that order backwards until a set has one.
  *
  * Every node judges all paths, and says the result for its own. The choice (choose.h) then needs
- * only who accepts whom, which release 0.2.0 understands too.
+ * only who accepts whom.
  */
 #ifndef CN_ACCEPT_H
 #define CN_ACCEPT_H

@@ -7,7 +7,7 @@
 #include "dataplane/detector/detector_state.h"
 
 /** A node without quorum adopts the expected votes of a member that has it, and stops waiting for
- * all. Release 0.2.0 does not say what it needs. */
+ * all. */
 static uint64_t votes_needed(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	uint32_t adopted = 0;
@@ -17,9 +17,7 @@ static uint64_t votes_needed(const struct cn_detector *d, const struct cn_node_s
 
 		if (cn_node_set_has(nodes, i) && node->unicast_at != 0 &&
 			(node->head.reports_quorum || cn_detector_has_quorum(node))) {
-			adopted = CN_MAX(adopted, node->head.needed != 0
-							  ? node->head.needed
-							  : d->node[d->me].head.needed);
+			adopted = CN_MAX(adopted, node->head.needed);
 		}
 	}
 	return adopted != 0 ? adopted : d->rule.needed != 0 ? d->rule.needed : d->n / 2 + 1;
@@ -145,11 +143,5 @@ struct cn_node_set cn_foresee_available(const struct cn_detector *d)
 
 bool cn_foresee_breaks_ties(const struct cn_detector *d)
 {
-	bool breaks = d->rule.quorate && d->rule.tie_node == d->conf.me;
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		breaks &= !cn_detector_says(d, d->me, i, CN_PATH_HEARD) ||
-			  cn_detector_announces(d, i, CN_HEARTBEAT_TRAILER);
-	}
-	return breaks;
+	return d->rule.quorate && d->rule.tie_node == d->conf.me;
 }

@@ -6,7 +6,6 @@
 #include "dataplane/detector/choice/lease.h"
 
 #include "dataplane/detector/choice/foresee.h"
-#include "dataplane/detector/choice/lease_compat.h"
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/listen.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
@@ -69,7 +68,7 @@ static cn_ns asks_at(const struct cn_detector *d, uint32_t idx)
  */
 static cn_ns renewed_until(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
-	return cn_lease_compat_end(d, idx, longest_lease(d, idx), now) - cn_detector_tick(d);
+	return now + longest_lease(d, idx) - cn_detector_tick(d);
 }
 
 /*
@@ -369,8 +368,7 @@ static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&backers, i,
 			wanted && counts_on(d, i, d->me, node->member) &&
 				node->lease.hold == CN_HOLD_COUNTED &&
-				now < node->lease.held_until &&
-				(node->member || cn_lease_compat_may_back(d, node)));
+				now < node->lease.held_until);
 	}
 	cn_node_set_put(&backers, d->me, true);
 	return backers;
@@ -513,7 +511,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 static bool has_restarted(const struct cn_detector_node *node)
 {
 	return node->ring_incarnation != 0 && node->ring_incarnation != node->head.incarnation &&
-	       !node->head.reports_quorum && !cn_detector_has_quorum(node);
+	       !node->head.reports_quorum;
 }
 
 bool cn_lease_is_left_behind(const struct cn_detector_node *node)
@@ -532,9 +530,6 @@ static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_no
 {
 	if (d->rejoin.is_new && d->node[d->me].head.suspended) {
 		return false;
-	}
-	if (cn_lease_is_left_behind(node)) {
-		return cn_lease_compat_is_outvoted(d, node);
 	}
 	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq;
 }
@@ -627,8 +622,7 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
 			cn_assert(d->node[i].head.incarnation != 0);
-			lease->granted_until = d->node[i].heartbeat_at +
-					       cn_lease_compat_grant(d, d->me, d->silence_ns);
+			lease->granted_until = d->node[i].heartbeat_at + d->silence_ns;
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
 		cn_node_set_put(ret_holders, i,

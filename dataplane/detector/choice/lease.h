@@ -8,7 +8,7 @@
  * Any two quorums share a node, so the old side gives way.
  *
  * lease.c has the rules, under the names that they have in the model. lease_table.c has the
- * holder's transitions, and lease_compat.c the rules for older releases.
+ * holder's transitions.
  *
  * A lease lasts as long as the ring keeps a silent member (timeouts.h). So no running node loses
  * quorum in an outage that would not cost it its members.

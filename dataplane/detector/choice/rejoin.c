@@ -7,18 +7,6 @@
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/timeouts.h"
 
-/** Is the peer's ring ending, and its quorum with it unless another node backs it? A peer of
- * release 0.6.0 that needs our predecessor's vote forgets that daemon at our first heartbeat. It
- * would lose its quorum within half an interval if we refused it. */
-static bool needs_backing(const struct cn_detector *d, uint32_t idx)
-{
-	const struct cn_heartbeat_head *head = &d->node[idx].head;
-	uint64_t votes = cn_detector_choice_votes(d, idx);
-
-	return head->reports_quorum && !cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE) &&
-	       votes < head->needed;
-}
-
 static bool is_alone(const struct cn_detector *d)
 {
 	struct cn_node_set members = cn_detector_members(d);
@@ -34,7 +22,7 @@ void cn_rejoin_note(struct cn_detector *d, uint32_t idx, cn_ns now)
 	bool means_predecessor = cn_detector_says(d, idx, d->me, CN_PATH_ACCEPTED);
 	bool is_young = r->started_at == 0 || now < r->started_at + d->conf.link_delay_ns;
 
-	if (r->ring_seq == 0 && (means_predecessor || needs_backing(d, idx))) {
+	if (r->ring_seq == 0 && means_predecessor) {
 		r->ring_seq = d->node[idx].head.ring.seq;
 	}
 	if (means_predecessor && is_young && cn_detector_is_patient(d) && is_alone(d)) {
@@ -63,19 +51,15 @@ cn_ns cn_rejoin_delay(const struct cn_detector *d)
 	return follows_crash && !d->rejoin.is_late ? d->conf.link_delay_ns : d->conf.start_delay_ns;
 }
 
-/** Beside Corosync a peer only seems to need backing: its choice omits Corosync's votes, and its
- * quorum rests on no lease. If we accepted it, its next ring would stop to wait for us. */
 static bool is_expected(const struct cn_detector *d)
 {
 	const struct cn_rejoin *r = &d->rejoin;
 	bool ring_lasts = false;
-	bool hears_classic = false;
 
 	for (uint32_t i = 0; i < d->n && r->ring_seq != 0; i++) {
 		ring_lasts |= i != d->me && d->node[i].head.ring.seq == r->ring_seq;
-		hears_classic |= d->node[i].kind == CN_KIND_CLASSIC;
 	}
-	return ring_lasts && (r->is_mistaken || !hears_classic);
+	return ring_lasts;
 }
 
 static bool still_yields_alone(const struct cn_detector *d)

@@ -46,8 +46,8 @@ static bool is_rival(const struct cn_detector *d, const struct cn_detector_node 
 	       (cn_heartbeat_claims_quorum(&node->head) || node->head.ring_claims);
 }
 
-/** RANK. A ring with an older release cannot yield. Otherwise the later ring prevails, as it does
- * over the nodes that it has outvoted. */
+/** RANK. A ring with a member that sends no heartbeats, or is not listed, cannot yield. Otherwise
+ * the later ring prevails, as it does over the nodes that it has outvoted. */
 static bool outranks(const struct cn_heartbeat_head *a, const struct cn_heartbeat_head *b)
 {
 	if (a->can_yield != b->can_yield) {
@@ -83,7 +83,7 @@ static void watch_node(struct cn_detector *d, uint32_t idx, cn_ns now)
 
 /** What the members' heartbeats say, ours included. */
 struct ring_report {
-	bool can_yield;      /**< all know these rules */
+	bool can_yield;      /**< all are heard, and so follow these rules */
 	bool claims;         /**< one reports quorum, perhaps still that of its previous ring */
 	bool peer_claims;    /**< another one reports quorum in this ring */
 	enum cn_rival rival; /**< the strongest that another one hears */

@@ -10,7 +10,7 @@
 #include "rings/base/bytes.h"
 #include "rings/base/hash.h"
 
-/** In the trailer's byte of flags. Older releases ignore those that they do not know. */
+/** In the trailer's byte of flags. */
 #define TRAILER_TENTATIVE      0x1u
 #define TRAILER_REPORTS_QUORUM 0x2u
 #define TRAILER_SUSPENDED      0x4u
@@ -18,7 +18,7 @@
 #define TRAILER_RING_CLAIMS    0x10u
 #define TRAILER_PATIENCE       0x20u /**< `patience_ms` follows */
 #define TRAILER_RIVAL_SHIFT    6u
-/** In a byte behind `patience_ms`, at which release 0.5.0 ends. The rest is `watch`. */
+/** In a byte behind `patience_ms`. The rest is `watch`. */
 #define TRAILER_GRANTS_PATIENCE 0x1u
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
@@ -144,7 +144,6 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
 }
 
-/** Release 0.2.0 ignores what follows the entries. */
 static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 {
 	uint16_t n_with[UINT8_MAX + 1] = {0};
@@ -285,7 +284,7 @@ static void write_run(struct cn_wr *w, uint32_t len, const struct cn_path *path,
 	}
 }
 
-/** The runs follow an empty list of entries, which is all that release 0.2.0 would read. */
+/** The runs follow an empty list of entries. */
 static void write_runs(struct cn_wr *w, const struct cn_heartbeat *m)
 {
 	struct cn_path before_last = {0};
@@ -320,6 +319,8 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 	if (ret->head.incarnation == 0) {
 		return CN_DROP_FIELD;
 	}
+	/* A sender whose trailer is short or missing is too old. It must still be heard, or it
+	 * would form a ring apart instead of being refused. */
 	ret->head.beat = 0;
 	ret->head.quorum_seq = 0;
 	ret->head.needed = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The failure detector's packets: the HEARTBEAT, and the notice that a daemon has ended. Each is a
- * HOLD CANCEL of a ring that does not exist, with a body, so Corosync and older Coronet nodes
+ * HOLD CANCEL of a ring that does not exist, with a body, so Corosync nodes
  * ignore them silently and they need no port of their own. Decoders take either byte order. Pure.
  */
 #ifndef CN_HEARTBEAT_H
@@ -65,7 +65,7 @@ enum cn_heartbeat_flag {
 	CN_HEARTBEAT_PERIODIC = 0x2,   /**< it was sent because the interval had passed */
 	CN_HEARTBEAT_AGREED = 0x4,     /**< all nodes that the sender chose have chosen the same */
 	CN_HEARTBEAT_QUORATE = 0x8,    /**< its ring has quorum, and is not about to end */
-	CN_HEARTBEAT_TRAILER = 0x10,   /**< `beat` and the losses follow; not from release 0.2.0 */
+	CN_HEARTBEAT_TRAILER = 0x10,   /**< `beat` and the losses follow */
 	CN_HEARTBEAT_ASKS = 0x20,      /**< for a heartbeat at once, since a lease runs out */
 	CN_HEARTBEAT_WITHDRAWN = 0x40, /**< it has lost its leases, and is giving its quorum up */
 	CN_HEARTBEAT_HUNG = 0x80,      /**< its control thread hangs, so it can form no ring */
@@ -114,19 +114,19 @@ struct cn_heartbeat_head {
 	uint64_t quorum_seq; /**< of its last ring that may have had quorum; in the trailer */
 	uint32_t needed; /**< votes that it takes for a quorum; in the trailer, and 0 without one */
 	bool tentative;  /**< it has agreed, but not decided (choose.c); in the trailer */
-	bool reports_quorum; /**< even if its ring has ended; in the trailer, but not from 0.3.0 */
+	bool reports_quorum; /**< even if its ring has ended; in the trailer */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
 	uint32_t list_hash; /**< of the ids of its configured nodes; 0: it reads no compact rows */
 
-	/* In the trailer, and zero from releases up to 0.4.0. */
+	/* In the trailer. */
 	bool suspended;       /**< despite `reports_quorum`, its clients are told "no quorum" */
 	bool can_yield;       /**< all members of its ring yield to a rival that prevails */
 	bool ring_claims;     /**< a member tells its clients that this ring has quorum */
 	enum cn_rival rival;  /**< the strongest that it hears itself */
 	uint32_t patience_ms; /**< for which its settings keep a silent member */
-	bool grants_patience; /**< its leases last as long; not from release 0.5.0 */
-	uint8_t watch;        /**< enum cn_watch_flag; zero from releases up to 0.6.0 */
+	bool grants_patience; /**< its leases last as long; a daemon without it is too old */
+	uint8_t watch;        /**< enum cn_watch_flag */
 };
 
 /** @return true if the sender tells its clients that it has quorum. @role any */

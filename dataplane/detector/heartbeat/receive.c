@@ -107,8 +107,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 		node->quorate_seq = m->head.ring.seq;
 	}
 	cn_lease_renew(d, idx, now);
-	if (cn_detector_announces(d, idx, CN_HEARTBEAT_TRAILER) &&
-		!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {
+	if (!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {
 		cn_listen_count(d, idx);
 	}
 }

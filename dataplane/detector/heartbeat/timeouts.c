@@ -14,7 +14,7 @@ cn_ns cn_timeouts_patience_of(const struct cn_detector *d, uint32_t idx)
 	const struct cn_detector_node *node = &d->node[idx];
 	cn_ns least = cn_ns_min(d->conf.short_patience_ns, INTERVALS_MIN * d->conf.interval_ns);
 
-	/* Up to release 0.4.0 a node has the short patience, and announces nothing. */
+	/* A node's patience is unknown until its first heartbeat. */
 	if (node->kind == CN_KIND_CLASSIC || node->head.patience_ms == 0) {
 		return d->conf.short_patience_ns;
 	}
@@ -27,7 +27,7 @@ cn_ns cn_timeouts_silence(const struct cn_detector *d)
 	cn_ns silence = d->conf.patience_ns;
 
 	/* A member that our node list lacks announces nothing to us. */
-	if (silence == 0 || d->has_unconfigured_members) {
+	if (d->has_unconfigured_members) {
 		return d->conf.short_patience_ns;
 	}
 	for (uint32_t i = 0; i < d->n; i++) {

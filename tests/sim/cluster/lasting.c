@@ -61,7 +61,7 @@ void cn_lasting_draw(uint64_t seed, uint32_t n_nodes, struct cn_sim_options *ret
 	o->n_clients = 1;
 	o->safe_ppm = 100000;
 	if (fault.kind == CN_LASTING_KILL && cn_rng_chance(&r, CN_PPM / 2)) {
-		o->released = 1ul << fault.b;
+		o->classic = 1ul << fault.b;
 		o->end += 3 * o->token;
 	}
 }
@@ -265,7 +265,7 @@ void cn_lasting_goal(const struct cn_sim *s, struct cn_check_failover *ret)
 		ret->bound += 4 * interval + 3 * forming; /* the paths fall silent one by one */
 		ret->changes = o->n_nodes;
 		ret->earliest = 0; /* a frame that no member can supply ends the ring sooner */
-	} else if (o->released != 0) {
+	} else if (o->classic != 0) {
 		ret->earliest = o->token - o->hold + o->consensus - forming;
 		ret->bound = o->token + o->consensus + 2 * forming;
 	}

@@ -307,23 +307,15 @@ static const struct cn_delivery_ops delivery_ops = {
 static uint64_t features_of(const struct cn_node *n)
 {
 	const struct cn_sim_options *o = &n->sim->opt;
-	uint64_t released =
-		CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED | CN_FEATURE_OWED;
-	uint64_t parking =
-		CN_FEATURE_PARK |
-		(cn_sim_mask_has(o->no_trailers, n->idx) ? 0 : CN_FEATURE_FRAME_HANDOVER);
-	bool polls = o->hot != 0 && !cn_sim_mask_has(o->sleeps | o->no_trailers, n->idx);
-	bool shares = !cn_sim_mask_has(o->release_070 | o->no_trailers, n->idx);
-	uint64_t hot = CN_FEATURE_HOT | (cn_sim_mask_has(o->release_070 | o->release_080, n->idx)
-							? 0
-							: CN_FEATURE_HOT_SAFE);
+	bool polls = o->hot != 0 && !cn_sim_mask_has(o->sleeps | o->classic, n->idx);
+	bool shares = !cn_sim_mask_has(o->uncontrolled, n->idx);
+	uint64_t hot = CN_FEATURE_HOT |
+		       (cn_sim_mask_has(o->no_hot_safe, n->idx) ? 0 : CN_FEATURE_HOT_SAFE);
 
-	if (cn_sim_mask_has(o->released, n->idx)) {
-		return released;
-	}
-	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
-	       (o->lease != 0 ? parking : 0) | (polls ? hot : 0) |
-	       (shares ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
+	return CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED | CN_FEATURE_OWED |
+	       CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
+	       (o->lease != 0 ? CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER : 0) |
+	       (polls ? hot : 0) | (shares ? CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE : 0);
 }
 
 static void sync_op_done(void *env, const struct cn_limits *limits)
@@ -337,8 +329,6 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	r->c = n->announced;
 	r->hash = limits->features;
 	n->sim->cover.mark[CN_MARK_SILENT] += !n->announced;
-	n->sim->cover.mark[CN_MARK_RELEASED] +=
-		n->announced && (limits->features & CN_FEATURE_BACKPRESSURE) == 0;
 	n->cut = n->cut && !n->short_ring; /* such a message is restarted in any ring */
 	n->short_ring = (limits->features & CN_FEATURE_SHORT_HEADERS) != 0;
 	cn_core_sync_done(n->core, limits);
@@ -501,18 +491,15 @@ static cn_ns patience_of(const struct cn_node *n)
 {
 	const struct cn_sim_options *o = &n->sim->opt;
 
-	if (cn_sim_mask_has(o->release_040, n->idx)) {
-		return 0;
-	}
-	return cn_sim_mask_has(o->impatient, n->idx) ? o->silence : o->patience;
+	return cn_sim_mask_has(o->impatient, n->idx) ? o->silence : CN_MAX(o->patience, o->silence);
 }
 
-/** Corosync and release 0.1.0 send no heartbeats. peers: [n_nodes], filled in */
+/** Corosync and a classic node send no heartbeats. peers: [n_nodes], filled in */
 static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct cn_core_conf *ret)
 {
 	const struct cn_sim_options *o = &n->sim->opt;
 
-	if (o->silence == 0 || cn_sim_mask_has(o->silent | o->released, n->idx)) {
+	if (o->silence == 0 || cn_sim_mask_has(o->silent | o->classic, n->idx)) {
 		return;
 	}
 	for (uint32_t i = 0; i < o->n_nodes; i++) {

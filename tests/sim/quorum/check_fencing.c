@@ -114,8 +114,7 @@ static cn_ns lease_of(const struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 
-	return (u->votes.voter[idx].members & (o->impatient | o->release_040)) != 0 ? o->silence
-										    : o->patience;
+	return (u->votes.voter[idx].members & o->impatient) != 0 ? o->silence : o->patience;
 }
 
 /** A directed play has none of the causes for the long bound, but a restart or a freeze. */
@@ -208,7 +207,6 @@ static void check_split(struct cn_untidy *u, uint32_t idx, cn_ns step)
 {
 	const struct cn_voter *v = u->votes.voter;
 	struct cn_untidy_node *node = &u->node[idx];
-	uint64_t old = u->sim->opt.release_040;
 	bool applies = cn_voter_claims(&v[idx]) && cn_node_runs(u->sim->node[idx]);
 	uint32_t rival = applies ? find_rival(u, idx) : idx;
 
@@ -216,15 +214,10 @@ static void check_split(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	if (node->split_for <= u->sim->opt.silence + short_bound(u, step)) {
 		return;
 	}
-	if (cn_vote_may_split(&v[idx].vote) && (v[idx].members & old) != 0 &&
-		(v[rival].members & old) != 0) {
-		u->marks[CN_SEEN_OLD_RIVALS]++;
-	} else {
-		cn_check_fail(&u->sim->check, "Q1", CN_TRACE_NONE,
-			"at %lu ms nodes %u and %u have had two quorums for %lu ms, in rings that "
-			"hear each other",
-			ms(u->sim->now), idx + 1, rival + 1, ms(node->split_for));
-	}
+	cn_check_fail(&u->sim->check, "Q1", CN_TRACE_NONE,
+		"at %lu ms nodes %u and %u have had two quorums for %lu ms, in rings that "
+		"hear each other",
+		ms(u->sim->now), idx + 1, rival + 1, ms(node->split_for));
 	node->split_for = 0;
 }
 

@@ -36,15 +36,9 @@ void __wrap_cn_detector_check(const struct cn_detector *d)
 /* Each received packet passes here, above knet. */
 bool __wrap_cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 {
-	struct cn_park_packet m;
-
 	if (c->detector == NULL) { /* Corosync, whose packets no play filters */
 		return __real_cn_detect_receive(c, f);
 	}
-	/* Release 0.4.0 would take it for news of the token. */
-	cn_assert(!cn_sim_mask_has(run.sim->opt.release_040, c->conf.detector.me - 1) ||
-		  cn_park_wire_decode(f->data, f->len, &m) != CN_OK ||
-		  (m.flags & CN_PARK_RELAY) == 0);
 	return !cn_untidy_is_filtered(&run, c->conf.detector.me - 1, f->data, f->len) &&
 	       __real_cn_detect_receive(c, f);
 }
@@ -65,8 +59,7 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 			run.option, o->n_nodes, (unsigned long)(o->silence / CN_MS(1)),
 			(unsigned long)(o->latency / CN_US(1)), o->unicast ? "" : ", multicast",
 			o->knet != NULL ? ", knet" : "");
-		printf("patience %lu ms, short on nodes 0x%lx, release 0.4.0 on 0x%lx\n",
-			ms(o->patience), o->impatient, o->release_040);
+		printf("patience %lu ms, short on nodes 0x%lx\n", ms(o->patience), o->impatient);
 		cn_transcript_print(&run.sim->trace, 0, false, &run.sim->check, stdout);
 	}
 	*ret = run.sim->check;

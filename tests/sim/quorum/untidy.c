@@ -403,13 +403,15 @@ static void draw_patience(struct cn_untidy *u, uint64_t seed, struct cn_sim_opti
 	/* Corosync's for 2 to 6 nodes: a large cluster's would only make the run longer. */
 	o->patience = o->silence / 10 * cn_rng_range(&rng, 23, 42);
 	if (roll == 2) {
-		o->impatient = cn_rng_below(&rng, 1ul << o->n_nodes) &
-			       cn_rng_below(&rng, 1ul << o->n_nodes);
-		o->release_040 = cn_rng_below(&rng, 1ul << o->n_nodes) &
-				 cn_rng_below(&rng, 1ul << o->n_nodes);
+		/* Each node is impatient with a chance of 7 in 16. */
+		for (uint32_t i = 0; i < 2; i++) {
+			uint64_t some = cn_rng_below(&rng, 1ul << o->n_nodes);
+
+			o->impatient |= some & cn_rng_below(&rng, 1ul << o->n_nodes);
+		}
 	}
 	o->starts_at_once = o->knet == NULL && cn_rng_chance(&rng, CN_PPM * 2 / 3);
-	u->marks[(o->impatient | o->release_040) != 0 ? CN_SEEN_MIXED : CN_SEEN_PATIENT]++;
+	u->marks[o->impatient != 0 ? CN_SEEN_MIXED : CN_SEEN_PATIENT]++;
 }
 
 static uint32_t draw_nodes(struct cn_untidy *u, uint64_t seed)
@@ -545,7 +547,7 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 		u->option = directed->option;
 	}
 	draw_options(u, seed, directed, &o);
-	u->timeout = (o.impatient | o.release_040) != 0 ? o.silence : o.patience;
+	u->timeout = o.impatient != 0 ? o.silence : o.patience;
 	draw_votes(u, &o);
 	u->sim = cn_sim_open(&o);
 	u->sim->votes = &u->votes;

@@ -84,7 +84,7 @@ enum cn_untidy_option {
 	X(RESUMED, "quorums that returned after they had yielded")                                 \
 	X(YIELDED, "quorums that were suspended for a rival")                                      \
 	X(PATIENT, "runs with Corosync's patience")                                                \
-	X(MIXED, "runs with mixed patience, and nodes of release 0.4.0")                           \
+	X(MIXED, "runs with mixed patience")                                                       \
 	X(LATENCY, "runs with the latency profile")                                                \
 	X(DISTANT, "runs with hops of a millisecond or more")                                      \
 	X(RATED, "runs with overlapping faults")                                                   \
@@ -102,7 +102,6 @@ enum cn_untidy_option {
 	X(FROZEN, "Q1 does not count: the node was frozen, or its control thread hung")            \
 	X(DEVICE, "Q1 does not apply: a quorum device votes")                                      \
 	X(TWO_QUORUMS, "Q1 counts only while the sides hear each other: both have the votes")      \
-	X(OLD_RIVALS, "Q1 does not apply: both have the votes, and a node of release 0.4.0")       \
 	X(MISJUDGED, "Q3 excuses: the lossy node's other paths looked sound")                      \
 	X(WITHDREW, "Q3 excuses: a minority withdrew before its ring had formed")
 

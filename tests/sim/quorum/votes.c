@@ -25,7 +25,6 @@ void cn_votes_start(struct cn_votes *v, const struct cn_node *n)
 static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 {
 	struct cn_vote_outlook outlook = cn_vote_outlook(&voter->vote);
-	bool is_new = !cn_sim_mask_has(n->sim->opt.release_040, n->idx);
 	struct cn_channel_item it = {.kind = CN_CMD_QUORATE,
 		.quorum_rule = {.ring_seq = (uint32_t)voter->ring_seq,
 			.needed = outlook.needed,
@@ -33,8 +32,8 @@ static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 			.device_votes = voter->vote.device,
 			.tie_node = outlook.tie_node,
 			.wait_for_all = outlook.wait_for_all,
-			.may_split = is_new && cn_vote_may_split(&voter->vote),
-			.contested = is_new && cn_vote_is_contested(&voter->vote),
+			.may_split = cn_vote_may_split(&voter->vote),
+			.contested = cn_vote_is_contested(&voter->vote),
 			.quorate = voter->quorate}};
 	bool sent = cn_channel_command(n->channel, &it);
 

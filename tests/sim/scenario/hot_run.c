@@ -23,7 +23,7 @@ void hot_open(struct hot_run *r, const struct hot_ring *ring)
 	o.latency = HOP;
 	o.lease = ring->rotates ? 0 : LEASE;
 	o.hot = ring->sleeps ? 0 : HOT;
-	o.release_080 = ring->has_080 ? 1 : 0;
+	o.no_hot_safe = ring->no_hot_safe ? 1 : 0;
 	o.token = CN_MS(1000);
 	o.retransmit = CN_MS(238);
 	o.hold = CN_MS(180);

@@ -24,9 +24,9 @@ struct hot_ring {
 	bool safe;
 	bool multicast;
 	bool embedded;
-	bool sleeps;  /**< it is not hot */
-	bool rotates; /**< its token is never parked */
-	bool has_080; /**< node 1 announces what release 0.8.0 does */
+	bool sleeps;      /**< it is not hot */
+	bool rotates;     /**< its token is never parked */
+	bool no_hot_safe; /**< node 1 does not announce the short path of SAFE messages */
 };
 
 struct hot_run {
@@ -75,7 +75,7 @@ struct hot_cost hot_play_arrivals(struct hot_run *r, uint32_t n_senders, cn_ns m
 /** Plays H8 to H12. */
 void hot_safe_check(void);
 
-/** Prints what SAFE messages cost, beside AGREED ones and beside a ring with release 0.8.0. */
+/** Prints what SAFE messages cost, beside AGREED ones and beside the long path. */
 void hot_safe_print_table(void);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a hot ring promises for SAFE messages. A ring with a member of release 0.8.0 is the measure
+ * What a hot ring promises for SAFE messages. A ring without their short path is the measure
  * of what they may cost. Predicates, beside the usual ones, which judge what is delivered when:
  *
  * H8  While the token is parked, a SAFE message takes one hop more than an AGREED one where the
@@ -22,7 +22,7 @@
 /** Mean times between two messages. At the last, the rounds of several messages overlap. */
 static const cn_ns gaps[] = {LOW_LOAD, 10 * HOP, 3 * HOP};
 
-/** What the same messages cost if they are AGREED, SAFE, and SAFE beside release 0.8.0. */
+/** What the same messages cost if they are AGREED, SAFE, and SAFE on the long path. */
 struct costs {
 	struct hot_cost agreed, safe, before;
 };
@@ -51,7 +51,7 @@ static struct costs costs_of(struct hot_ring ring, uint32_t n_senders, cn_ns gap
 	c.agreed = cost_of(ring, n_senders, gap);
 	ring.safe = true;
 	c.safe = cost_of(ring, n_senders, gap);
-	ring.has_080 = true;
+	ring.no_hot_safe = true;
 	c.before = cost_of(ring, n_senders, gap);
 	return c;
 }
@@ -108,7 +108,7 @@ static void check_flood(void)
 	struct hot_ring ring = {.n_nodes = 3};
 	const double now = flood(ring);
 
-	ring.has_080 = true;
+	ring.no_hot_safe = true;
 	expect_of_runs(&ring, "H9", "times the datagrams of a flood", now / flood(ring), 1.01);
 }
 
@@ -147,7 +147,7 @@ static void check_impaired(struct hot_ring ring)
 		struct hot_ring before = ring;
 
 		before.safe = ring.safe = true;
-		before.has_080 = true;
+		before.no_hot_safe = true;
 		expect_of_runs(&ring, "H10", stalls != 0 ? "hops beside stalls" : "hops with loss",
 			impaired(ring, stalls != 0), impaired(before, stalls != 0));
 	}
@@ -178,7 +178,7 @@ static void check_batches(void)
 	struct hot_ring ring = {.n_nodes = 4, .safe = true};
 	const double now = batches(ring);
 
-	ring.has_080 = true;
+	ring.no_hot_safe = true;
 	expect_of_runs(&ring, "H12", "times the datagrams of batches", now / batches(ring), 1.01);
 }
 
@@ -317,7 +317,7 @@ void hot_safe_print_table(void)
 	static const struct hot_ring rings[] = {{.n_nodes = 2}, {.n_nodes = 3}, {.n_nodes = 5},
 		{.n_nodes = 5, .multicast = true}, {.n_nodes = 8}};
 
-	puts("nodes multicast senders gap agreed_hops hops datagrams hops_080 datagrams_080");
+	puts("nodes multicast senders gap agreed_hops hops datagrams long_hops long_datagrams");
 	for (const struct hot_ring *ring = rings; ring < rings + CN_ARRAY_LEN(rings); ring++) {
 		const uint32_t n = ring->n_nodes;
 

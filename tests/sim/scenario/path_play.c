@@ -277,7 +277,7 @@ static struct cn_sim *open_sim(const struct cn_path_setup *path, bool is_control
 	o.consensus = o.token * 6 / 5;
 	if (!is_controlled) {
 		o.silent = UINT64_MAX;
-		o.release_070 = UINT64_MAX;
+		o.uncontrolled = UINT64_MAX;
 		o.window_size = COROSYNC_WINDOW;
 		o.max_messages = COROSYNC_VISIT;
 	}

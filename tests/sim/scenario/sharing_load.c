@@ -74,7 +74,7 @@ static struct cn_sim *open_sim(const struct cn_sharing_setup *setup, enum cn_sha
 	cn_sharing_options(setup->n_nodes, setup->hot, &o);
 	o.net_switch = setup->links;
 	o.net_switch.no_multicast = true;
-	o.release_070 = window != CN_SHARING_CONTROLLED;
+	o.uncontrolled = window != CN_SHARING_CONTROLLED;
 	if (window >= CN_SHARING_BY_HAND) {
 		o.window_size = window == CN_SHARING_BY_HAND ? 36 : 50;
 		o.max_messages = window == CN_SHARING_BY_HAND ? 12 : 17;

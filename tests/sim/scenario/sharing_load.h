@@ -8,9 +8,9 @@
 /** How the senders' windows are set. */
 enum cn_sharing_window {
 	CN_SHARING_CONTROLLED,
-	CN_SHARING_UNCONTROLLED, /**< as in 0.7.0 */
-	CN_SHARING_BY_HAND,      /**< 0.7.0 with max_messages 12 and window_size 36 */
-	CN_SHARING_COROSYNC      /**< 0.7.0 with Corosync's 17 and 50 */
+	CN_SHARING_UNCONTROLLED, /**< `congestion_control: no` */
+	CN_SHARING_BY_HAND,      /**< that, with max_messages 12 and window_size 36 */
+	CN_SHARING_COROSYNC      /**< that, with Corosync's 17 and 50 */
 };
 
 /** Who floods. The short messages come from node 1. */

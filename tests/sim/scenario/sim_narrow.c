@@ -170,10 +170,10 @@ static void narrows(struct run *r)
 	expect_changes(r, 0);
 }
 
-/** A node of release 0.1.0, whose own frames are set to fit, shares the ring. */
+/** A classic node, whose own frames are set to fit, shares the ring. */
 static void mixed(struct run *r)
 {
-	r->sim->opt.released = 1;
+	r->sim->opt.classic = 1;
 	r->sim->opt.mtu[0] = NARROW - CN_FRAME_ENCAPSULATION;
 	r->sim->opt.narrow = 1ul << (r->sim->opt.n_nodes - 1);
 	start(r, r->sim->opt.n_nodes);

@@ -92,6 +92,7 @@ static void take__life_of_a_node__each_state(void **state)
 	const struct cn_detector_conf conf = {.me = 1,
 		.incarnation = 1,
 		.interval_ns = CN_MS(300),
+		.patience_ns = CN_SEC(3),
 		.short_patience_ns = CN_SEC(3),
 		.token_ns = CN_SEC(3)};
 	struct cn_detector *d =

@@ -42,6 +42,7 @@ static void start_with(uint32_t id, uint32_t n_configured, uint32_t token_ms)
 	struct cn_detector_conf conf = {.me = id,
 		.incarnation = now,
 		.interval_ns = CN_MS(token_ms) / 10,
+		.patience_ns = CN_MS(token_ms),
 		.short_patience_ns = CN_MS(token_ms),
 		.token_ns = CN_MS(token_ms),
 		.counts_votes = true,
@@ -355,7 +356,7 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 	}
 }
 
-/* Release 0.5.0 ends its trailer with the patience, and waits for less than that. */
+/* A daemon that is too old is recognised by this, so its heartbeat must not be dropped. */
 static void only_a_heartbeat_with_the_flag_grants_its_patience(void **state)
 {
 	static struct cn_heartbeat sent = {.head = {.nodeid = 2,
@@ -406,8 +407,7 @@ static void a_number_that_has_run_ahead_is_given_up(void **state)
 	assert_int_equal(node[1]->node[1].head.seq, node[2]->node[1].head.seq);
 }
 
-/* Node 1 has a ring with node 3's new daemon before it hears it. Release 0.3.0 shows its quorum
- * only by the flag of the heartbeat. */
+/* Node 1 has a ring with node 3's new daemon before it hears it. */
 static void a_restarted_node_with_quorum_is_left_behind(void **state)
 {
 	struct cn_detector_node *third;
@@ -428,9 +428,6 @@ static void a_restarted_node_with_quorum_is_left_behind(void **state)
 	third->head = node[3]->node[2].head;
 	assert_true(cn_lease_is_left_behind(third));
 	third->head.reports_quorum = false;
-	third->quorate_seq = third->head.ring.seq;
-	assert_true(cn_lease_is_left_behind(third));
-	third->quorate_seq = 0;
 	assert_false(cn_lease_is_left_behind(third));
 }
 
@@ -573,47 +570,6 @@ static void a_node_that_hears_that_it_has_failed_is_not_waited_for(void **state)
 	assert_in_range(wait_for_failed_node(true), 0, CN_MS(200));
 }
 
-/** Node 1 starts with Corosync's patience, and gets the first answer of node 2, which has forgotten
- * the old daemon as release 0.6.0 does. @return true if node 1 accepts node 2 */
-static bool newcomer_accepts(uint16_t flags, uint32_t choice_votes, bool reports_quorum)
-{
-	static struct cn_heartbeat m;
-	struct cn_detector_conf conf;
-	uint8_t bytes[CN_HEARTBEAT_MAX];
-
-	start(1, 3);
-	conf = node[1]->conf;
-	conf.patience_ns = CN_MS(6900);
-	conf.link_delay_ns = conf.start_delay_ns = CN_MS(2500);
-	cn_detector_init(memset(node[1], 0, cn_detector_size()), &conf, send_packet, &ids[0]);
-	cn_detector_nodes(node[1], ids, 3);
-	m = (struct cn_heartbeat){.head = {.nodeid = 2,
-					  .incarnation = 1,
-					  .flags = flags | CN_HEARTBEAT_TRAILER,
-					  .votes = 1,
-					  .choice_votes = choice_votes,
-					  .ring = {1, 8},
-					  .quorum_seq = 8,
-					  .needed = 2,
-					  .reports_quorum = reports_quorum},
-		.n = 1,
-		.node = {1},
-		.path = {{.flags = CN_PATH_UNICAST | CN_PATH_HEARD}}};
-	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes), now);
-	pass(CN_MS(10));
-	assert_true(cn_detector_stays_alone(node[1]));
-	return cn_detector_says(node[1], 0, 1, CN_PATH_ACCEPTED);
-}
-
-static void a_new_daemon_accepts_only_a_peer_whose_quorum_needs_it(void **state)
-{
-	(void)state;
-	assert_true(newcomer_accepts(0, 1, true));
-	assert_false(newcomer_accepts(0, 2, true));  /* it goes on with node 3 */
-	assert_false(newcomer_accepts(0, 1, false)); /* it has no quorum to lose */
-	assert_false(newcomer_accepts(CN_HEARTBEAT_QUORATE, 1, true)); /* a device votes for it */
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -656,8 +612,6 @@ int main(void)
 			a_failed_node_keeps_its_lease_to_the_end, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_hears_that_it_has_failed_is_not_waited_for, reset, reset),
-		cmocka_unit_test_setup_teardown(
-			a_new_daemon_accepts_only_a_peer_whose_quorum_needs_it, reset, reset),
 		cmocka_unit_test(a_heartbeat_reports_its_worst_losses),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};

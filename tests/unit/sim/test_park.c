@@ -25,7 +25,6 @@ static const uint32_t sizes[] = {3, 16, 64};
 
 static struct cn_sim *sim;
 static struct cn_switch_conf net_switch; /* all zero: sending takes no time */
-static uint64_t no_trailers;             /* as in struct cn_sim_options */
 static uint32_t burst;                   /* the same */
 static uint32_t pid[CN_SIM_NODES_MAX];
 
@@ -51,7 +50,6 @@ static void open_ring(uint32_t n, cn_ns lease)
 	o.unicast = true;
 	o.window_size = 50;
 	o.net_switch = net_switch;
-	o.no_trailers = no_trailers;
 	o.burst = burst;
 	sim = cn_sim_open(&o);
 	for (uint32_t i = 0; i < n; i++) {
@@ -202,11 +200,6 @@ static void an_answer_is_one_datagram_to_each_member(void **state)
 	(void)state;
 	open_ring(3, LEASE);
 	assert_in_range(datagrams_in_turns(), 2 * 200, 5 * 200 / 2);
-	close_ring();
-	no_trailers = 4; /* node 3 */
-	open_ring(3, LEASE);
-	no_trailers = 0;
-	assert_in_range(datagrams_in_turns(), 3 * 200, 7 * 200 / 2);
 	close_ring();
 }
 

@@ -9,7 +9,7 @@
 static void patient_but_node_3(struct cn_sim_options *o)
 {
 	o->patience = 8 * o->silence;
-	o->release_040 = 1u << NODE_3;
+	o->impatient = 1u << NODE_3;
 }
 
 static void patient_and_busy(struct cn_sim_options *o)
@@ -157,22 +157,6 @@ static void play_patience_falls_apart(struct cn_untidy *u)
 	u->end += o->silence;
 	AWAIT(u, d[NODE_1]->node[NODE_3].member || d[NODE_2]->node[NODE_3].member);
 	isolate(u, d[NODE_1]->node[NODE_3].member ? NODE_2 : NODE_1, 2 * o->patience);
-}
-
-/** Nodes 1 and 2 grant their leases as release 0.5.0 does. An outage costs node 3 nothing, and a
- * cut in steps ends its quorum in time. */
-static void play_short_grants(struct cn_untidy *u)
-{
-	const struct cn_sim_options *o = &u->sim->opt;
-
-	detector(u, NODE_1)->node[NODE_1].head.grants_patience = false;
-	detector(u, NODE_2)->node[NODE_2].head.grants_patience = false;
-	pass(u, o->patience);
-	u->together = u->keepers = all_nodes(u);
-	fail_switch(u, 2 * o->silence);
-	pass(u, 3 * o->silence);
-	u->together = u->keepers = 0;
-	play_patient_steps(u);
 }
 
 /** Node 3 loses nearly all packets. That must count as loss, and not as a series of outages. */
@@ -493,7 +477,6 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(impatient_successor, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
 	CN_PLAY(replugged, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(patience_falls_apart, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
-	CN_PLAY(short_grants, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(nearly_cut_off, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(long_pauses, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(long_pauses, 5, CN_UNTIDY_MAJORITY, patient),

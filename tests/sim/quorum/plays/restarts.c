@@ -307,29 +307,6 @@ static void play_joins_after_restart(struct cn_untidy *u)
 	}
 }
 
-/** Each node crashes, beside one survivor that drops it at once, as releases up to 0.6.0 do. The
- * survivors stay together, whether the daemon returns or not. */
-static void play_crashes_beside_old_release(struct cn_untidy *u)
-{
-	const struct cn_sim_options *o = &u->sim->opt;
-
-	for (uint32_t turn = 0; turn < 12; turn++) {
-		uint32_t idx = turn % 3;
-		uint32_t old = (idx + 1 + turn / 3 % 2) % o->n_nodes;
-		cn_ns away = turn < 6 ? o->silence / 2 : o->patience * 3 / 2;
-		struct cn_ended stop = {
-			.nodeid = idx + 1, .incarnation = u->sim->node[idx]->born, .clean = true};
-		uint8_t notice[CN_ENDED_LEN];
-
-		u->together = u->keepers = all_nodes(u) & ~(1ul << idx);
-		cn_ended_encode(&stop, notice);
-		cn_net_forge(u->sim->net, old, notice, sizeof notice);
-		cn_untidy_kill(u, idx, away);
-		pass(u, away + 2 * o->silence);
-		expect_quorum(u, all_nodes(u));
-	}
-}
-
 /** The tie breaker restarts, and the merge after its link delay is slow. */
 static void play_slow_merge_after_restart(struct cn_untidy *u)
 {
@@ -519,8 +496,6 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(restart_beside_crash, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(crashes_before_rejoining, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(joins_after_restart, 3, CN_UNTIDY_MAJORITY, patient),
-	CN_PLAY(crashes_beside_old_release, 3, CN_UNTIDY_MAJORITY, patient),
-	CN_PLAY(crashes_beside_old_release, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(saved_guest, 3, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(saved_guest, 5, CN_UNTIDY_MAJORITY, patient),
 	CN_PLAY(late_restart, 3, CN_UNTIDY_MAJORITY, patient),

@@ -10,14 +10,9 @@ static void multicast(struct cn_sim_options *o)
 	o->knet = NULL;
 }
 
-static void node_2_is_old(struct cn_sim_options *o)
+static void node_3_is_classic(struct cn_sim_options *o)
 {
-	o->release_040 = 1u << NODE_2;
-}
-
-static void node_3_is_old(struct cn_sim_options *o)
-{
-	o->release_040 = 1u << NODE_3;
+	o->classic = 1u << NODE_3;
 }
 
 /** last_man_standing lowers the quorum of nodes 1, 3 and 4 to two. Node 4 is left out next, and
@@ -71,24 +66,35 @@ static void play_late_half(struct cn_untidy *u)
 	u->keepers = 0;
 }
 
+/** Nodes 1 and 4 meet, form the later ring, and then reach this node of the other half. */
+static void reach_other_half(struct cn_untidy *u, uint32_t idx)
+{
+	repair(u, NODE_1, NODE_4);
+	for (uint32_t i = 0; i < 4; i++) {
+		pass(u, u->sim->opt.silence / 4);
+		end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
+	}
+	repair(u, idx, NODE_4);
+}
+
 /** Both halves have quorum when one path between them returns. Its ends are no tie breakers. */
 static void play_one_path_between(struct cn_untidy *u)
 {
-	cn_ns token = u->sim->opt.silence;
-
-	part_tie_breakers(u, 5 * token);
-	repair(u, NODE_1, NODE_4);
-	for (uint32_t i = 0; i < 4; i++) { /* so the ring of nodes 1 and 4 is the later one */
-		pass(u, token / 4);
-		end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
-	}
-	repair(u, NODE_3, NODE_4);
+	part_tie_breakers(u, 5 * u->sim->opt.silence);
+	reach_other_half(u, NODE_3);
 }
 
-/** The same, but the earlier ring cannot yield. */
-static void play_old_rival(struct cn_untidy *u)
+/** The same, but the earlier ring has a classic member. So it drops a node later, and cannot
+ * yield. */
+static void play_classic_rival(struct cn_untidy *u)
 {
-	play_one_path_between(u);
+	cn_ns token = u->sim->opt.silence;
+
+	isolate(u, NODE_1, 13 * token);
+	pass(u, 4 * token);
+	isolate(u, NODE_4, 9 * token);
+	pass(u, 4 * token);
+	reach_other_half(u, NODE_2);
 }
 
 /** Two nodes hear each other again, and form no ring. When the one that prevails dies, the other
@@ -108,14 +114,14 @@ static void play_rival_dies(struct cn_untidy *u)
 	expect_quorum(u, all_nodes(u) & ~(1u << winner));
 }
 
-/** Node 2 cannot yield, and goes on announcing its quorum while its control thread hangs. */
+/** Node 2 goes on announcing its quorum while its control thread hangs. */
 static void play_hung_rival(struct cn_untidy *u)
 {
 	u->keepers = 1u << NODE_1;
 	cn_untidy_hang(u, NODE_2, 4 * u->sim->opt.silence + CN_SEC(3));
 }
 
-/** Node 3 cannot yield. It thaws outvoted and deaf, and goes on announcing its old quorum. */
+/** Node 3 thaws outvoted and deaf, and goes on announcing its old quorum. */
 static void play_thawed_rival(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
@@ -217,12 +223,12 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
 	CN_PLAY(late_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
 	CN_PLAY(one_path_between, 4, CN_UNTIDY_TIE_LOWEST, NULL),
-	CN_PLAY(old_rival, 4, CN_UNTIDY_TIE_LOWEST, node_3_is_old),
+	CN_PLAY(classic_rival, 4, CN_UNTIDY_TIE_LOWEST, node_3_is_classic),
 	CN_PLAY(rival_dies, 2, CN_UNTIDY_TWO_NODE, NULL),
 	CN_PLAY(deaf_rival, 2, CN_UNTIDY_TWO_NODE, NULL),
 	CN_PLAY(stale_report, 4, CN_UNTIDY_TIE_LOWEST, patient),
-	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, node_3_is_old),
-	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
+	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, NULL),
+	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, NULL),
 	CN_PLAY(rivals_without_multicast, 2, CN_UNTIDY_TWO_NODE, multicast),
 	CN_PLAY(early_half, 4, CN_UNTIDY_TIE_LOWEST, patient),
 	CN_PLAY(paths_return_apart, 4, CN_UNTIDY_LAST_MAN, NULL),

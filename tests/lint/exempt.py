@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The list of files that new_files.py leaves alone: the sources of release 0.1.0.
+"""The list of files that new_files.py leaves alone: the sources of commit 8290ab1.
 
 A line of exempt.txt is `PATH`, or `PATH -> NEW_PATH` for a file that has moved. Two checks keep a
 new file off the list: the first column has a fixed digest, and a moved file must still consist

@@ -14,7 +14,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 import wrong_code  # noqa: E402
 
 PRODUCT = tuple(folder for folder in tree.CODE if folder != "tests")
-# The hooks that 0.1.0 had, which -Dmutant=NAME switches on. This list may only shrink.
+# The hooks in the product, which -Dmutant=NAME switches on. This list may only shrink.
 OF_FIRST_RELEASE = ("across_hole", "aru_early", "aru_falls", "dup_token", "request_early",
                     "retransmit_altered", "ring_id_reused", "safe_early", "seq_wrap",
                     "trans_off_by_one", "window_raised")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Lints every source file that is newer than release 0.1.0, tracked by git or not.
+"""Lints every source file that exempt.txt does not list, tracked by git or not.
 
 clang-tidy checks C files and headers, flake8 Python, mypy the Python outside tests/, shellcheck
 shell scripts, and luacheck Lua. A file without a suffix is classified by its #! line. The files of

@@ -37,17 +37,15 @@ static void close_inherited(void)
 }
 
 /** @return NULL: standard input is no page of a release that we know */
-static struct cn_watcher_page *map_page(bool *ret_has_probes)
+static struct cn_watcher_page *map_page(void)
 {
 	struct cn_watcher_page *page;
 	struct stat st;
 
-	if (fstat(STDIN_FILENO, &st) != 0 ||
-		(st.st_size != sizeof *page && st.st_size != CN_WATCHER_PAGE_MIN)) {
+	if (fstat(STDIN_FILENO, &st) != 0 || st.st_size != sizeof *page) {
 		return NULL;
 	}
-	*ret_has_probes = st.st_size == sizeof *page;
-	page = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, STDIN_FILENO, 0);
+	page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE, MAP_SHARED, STDIN_FILENO, 0);
 	return page != MAP_FAILED ? page : NULL;
 }
 
@@ -157,8 +155,7 @@ static void *send_probes(void *arg)
 
 int main(void)
 {
-	bool has_probes = false;
-	struct cn_watcher_page *page = map_page(&has_probes);
+	struct cn_watcher_page *page = map_page();
 	pthread_t prober;
 	struct cn_watcher_msg *m;
 	int err;
@@ -173,9 +170,8 @@ int main(void)
 	/* A daemon is often killed because memory is short. Without the right, we are only slower.
 	 */
 	(void)mlockall(MCL_CURRENT | MCL_ONFAULT);
-	if (has_probes) { /* without the thread the peers warn, but the report still works */
-		(void)pthread_create(&prober, NULL, send_probes, &page->probes);
-	}
+	/* Without the thread the peers warn, but the report still works. */
+	(void)pthread_create(&prober, NULL, send_probes, &page->probes);
 	err = pthread_mutex_lock(&page->running);
 	if (err != 0 && err != EOWNERDEAD) {
 		return CN_WATCHER_CANNOT_WAIT;

@@ -25,6 +25,8 @@ local sync = reader.fields("coronet.sync", "Synchronisation", {
     features = {"uint64", "Features", hex = true},
     window = {"uint32", "Window [frames]"},
     buffer = {"uint32", "Receive buffer [frames]"},
+    release = {"uint32", "Release (a byte for each number)", hex = true},
+    oldest = {"uint32", "Oldest accepted release", hex = true},
 })
 local vq = reader.fields("coronet.votequorum", "Votequorum", {
     node = {"uint32", "Node (0: the quorum device)"},
@@ -65,11 +67,15 @@ local function service_list(r, tree)
 end
 
 local function announcement(r, tree)
-    r:add(tree, sync.version)
+    local version = r:add(tree, sync.version)
     r:skip(4)
     r:add(tree, sync.features)
     r:add(tree, sync.window)
     r:add(tree, sync.buffer)
+    if version >= 2 then
+        r:add(tree, sync.release)
+        r:add(tree, sync.oldest)
+    end
 end
 
 local function node_info(r, tree)

@@ -20,6 +20,7 @@ enum cn_exit_status {
 	CN_EXIT_SERVICE = 20,   /**< an engine could not start */
 	CN_EXIT_RINGID = 21,    /**< the ring id file cannot be read or written */
 	CN_EXIT_MEMORY = 23,    /**< no memory for what a ring needs; Coronet's own */
+	CN_EXIT_TOO_OLD = 24,   /**< the cluster has a daemon that is too old; Coronet's own */
 	CN_EXIT_KILLED = 255,   /**< another node asked for our end */
 };
 

@@ -187,7 +187,7 @@ static cs_error_t copy_options(struct cn_control_thread *t, const struct coronet
 		&t->options.engine_dir, &t->options.watcher_program};
 	char *copies[] = {t->config_file, t->runtime_dir, t->engine_dir, t->watcher_program};
 
-	memcpy(&t->options, o, o->size);
+	t->options = *o;
 	for (size_t i = 0; i < CN_ARRAY_LEN(names); i++) {
 		bool empty = *paths[i] != NULL && **paths[i] == '\0';
 		int rc = empty ? -ENOENT : copy_path(paths[i], copies[i]);

@@ -29,8 +29,6 @@
 #define TURN_SLEEP CN_US(100)
 /** Steps that finish what the last one began, before a sleep is prepared. */
 #define SETTLE_STEPS 4u
-/** Size of the options of releases 0.2.0 and 0.3.0. */
-#define OPTIONS_SIZE_0_2 offsetof(struct coronet_node_options, watcher)
 
 enum state {
 	CLOSED,
@@ -254,8 +252,9 @@ static const char *check_options(const struct coronet_node_options *o)
 	if (o == NULL) {
 		return "options is NULL";
 	}
-	if (o->size < sizeof *o && o->size != OPTIONS_SIZE_0_2) {
-		return "options.size must be sizeof(struct coronet_node_options)";
+	if (o->size < sizeof *o) {
+		return "options.size must be sizeof(struct coronet_node_options); if it is, "
+		       "rebuild the program";
 	}
 	if (o->size > sizeof *o) {
 		return "options.size is that of a later version of libcoronet-node";

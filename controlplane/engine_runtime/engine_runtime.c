@@ -173,7 +173,7 @@ static void take_done(struct cn_office *o)
 /** Whether a message is for the control plane itself. */
 static bool is_own(const struct cn_sync_event *ev)
 {
-	return ev->service == CN_EXEC_CORONET && ev->msg->function == CN_SYNC_WIRE_FN_AGREE;
+	return cn_sync_wire_is_for_daemon(ev->service, ev->msg->function);
 }
 
 static void take_event(void *arg, const struct cn_sync_event *ev)

@@ -29,7 +29,7 @@ struct cn_office_conf {
 	void (*event)(void *env, const struct cn_desk_item *it);
 	/** A view at its place in the order, before any engine sees it. NULL: not wanted. */
 	void (*change)(void *env, bool transitional, const struct cn_view *v);
-	/** A message for the control plane itself, CN_SYNC_WIRE_FN_AGREE. NULL: not wanted. */
+	/** A message for which cn_sync_wire_is_for_daemon(). NULL: not wanted. */
 	enum cn_verdict (*agree)(void *env, const struct cn_svc_msg *m);
 	/** Passes the answer to CN_SYNC_EV_QUORUM on. @return false: no room, try again later */
 	bool (*quorum)(void *env, uint16_t ticket, bool quorate);

@@ -242,8 +242,6 @@ struct cn_engine {
 	const struct cn_client_ops *clients;
 	const struct cn_engine_control *control; /**< or NULL */
 
-	/* Members from here on are missing in older modules: `size` says which exist. */
-
 	const struct cn_engine_backpressure *backpressure;   /**< cpg only; others: NULL */
 	const struct cn_engine_short_headers *short_headers; /**< likewise */
 	const struct cn_engine_order *order;                 /**< likewise */

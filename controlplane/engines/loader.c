@@ -233,21 +233,19 @@ uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(l, CN_SERVICE_CPG);
 
-	if (cpg == NULL || cn_engine_backpressure(cpg->engine) == NULL) {
+	if (cpg == NULL) {
 		return 0;
 	}
 	return cpg->engine->backpressure->slow_readers(cpg->e, ret, cap);
 }
 
-bool cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env)
+void cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(l, CN_SERVICE_CPG);
 
-	if (cpg == NULL || cn_engine_replicas(cpg->engine) == NULL) {
-		return false;
+	if (cpg != NULL) {
+		cpg->engine->replicas->each(cpg->e, fn, env);
 	}
-	cpg->engine->replicas->each(cpg->e, fn, env);
-	return true;
 }
 
 void cn_loader_drain(struct cn_loader *l)
@@ -322,8 +320,12 @@ static const char *check_engine(const struct cn_loader *l, const struct cn_engin
 	if (e == NULL) {
 		return "exports no cn_engine_v1";
 	}
-	if (e->abi != CN_ENGINE_ABI || e->size < offsetof(struct cn_engine, backpressure)) {
-		return "was built against another version of engine.h";
+	if (e->abi != CN_ENGINE_ABI || e->size < sizeof *e) {
+		return "was built against another version of engine.h: rebuild it";
+	}
+	if (e->service == CN_SERVICE_CPG && e->hot_ring == NULL) {
+		return "has the service number of cpg, which only the daemon's own cpg.so can "
+		       "serve";
 	}
 	if (e->name == NULL || e->init == NULL || e->exit == NULL) {
 		return "lacks a name, or an init or exit function";

@@ -120,13 +120,8 @@ void cn_loader_suspend_quorum(struct cn_loader *l, bool suspended);
 uint32_t cn_loader_slow_readers(
 	const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap);
 
-/**
- * Lists the replicas of all groups; see struct cn_engine_replicas.
- *
- * @return false: no engine knows of replicas
- * @role control
- */
-bool cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env);
+/** Lists the replicas of all groups; see struct cn_engine_replicas. @role control */
+void cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env);
 
 /** Hands all notes made so far to the control halves. @role control */
 void cn_loader_drain(struct cn_loader *l);

@@ -129,6 +129,8 @@ static void publish_status(struct cn_control *c)
 	cn_server_each(c->server, look_at_client, &c->report);
 	cn_recent_look(&c->recent, c->report.counters, counters, c->report.ipc, c->now);
 	cn_status_collect(&c->report, c->now, &c->collected);
+	cn_control_releases_check(c);
+	cn_releases_collect(&c->releases, &c->collected);
 	cn_replica_collect(c->report.engines, &c->collected);
 	cn_group_recorder_update(&c->group_recorder, c->report.keys, &c->collected,
 		cn_group_registry_update(&c->group_registry, c->report.keys, &c->collected));

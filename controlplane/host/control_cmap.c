@@ -150,6 +150,7 @@ void cn_control_keys_change(void *env, bool transitional, const struct cn_view *
 		}
 	}
 	cn_precheck_change(&c->precheck);
+	cn_releases_ring(&c->releases, v->ring_seq, v->members, transitional ? 0 : v->n_members);
 	c->n_members = v->n_members;
 	memcpy(c->members, v->members, v->n_members * sizeof v->members[0]);
 }

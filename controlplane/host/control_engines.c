@@ -215,11 +215,12 @@ static cn_ns office_clock(void *env)
 	return cn_clock_now();
 }
 
-static enum cn_verdict precheck_message(void *env, const struct cn_svc_msg *m)
+static enum cn_verdict own_message(void *env, const struct cn_svc_msg *m)
 {
 	struct cn_control *c = env;
 
-	return cn_precheck_message(&c->precheck, m);
+	return m->function == CN_SYNC_WIRE_FN_ANNOUNCE ? cn_control_releases_announced(c, m)
+						       : cn_precheck_message(&c->precheck, m);
 }
 
 static bool office_quorum(void *env, uint16_t ticket, bool quorate)
@@ -244,7 +245,7 @@ int cn_control_office_open(struct cn_control *c)
 		.clock = office_clock,
 		.event = office_event,
 		.change = cn_control_keys_change,
-		.agree = precheck_message,
+		.agree = own_message,
 		.quorum = office_quorum,
 		.env = c};
 

@@ -18,6 +18,7 @@
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"
 #include "controlplane/host/rekey/rekey.h"
+#include "controlplane/host/releases.h"
 #include "controlplane/host/reload/precheck.h"
 #include "controlplane/host/reload/reload.h"
 #include "controlplane/host/ring_id_store.h"
@@ -105,6 +106,7 @@ struct cn_control {
 		*key_from_pipe; /**< for reloads; NULL unless the start has read a pipe */
 	struct cn_reload reload;
 	struct cn_precheck precheck;
+	struct cn_releases releases;
 	struct cn_quorum_rule quorum_rule; /**< as the failure detector was last told */
 	bool synced; /**< a synchronisation has been completed: clients may connect */
 	struct cn_linger linger;
@@ -183,6 +185,11 @@ void cn_control_keys_poll(struct cn_control *c);
 
 /** Checks whom a synchronisation waits for. To be called about once a second. @role control */
 void cn_control_patience(struct cn_control *c);
+
+/** Refuses the members that are too old; see releases.h. @role control */
+void cn_control_releases_check(struct cn_control *c);
+/** Takes a member's announcement, and checks. @return its verdict. @role control */
+enum cn_verdict cn_control_releases_announced(struct cn_control *c, const struct cn_svc_msg *m);
 
 /** What the map of statistics asks; the environment is the loop. */
 extern const struct cn_cmap_stats_ops cn_control_stats_ops;

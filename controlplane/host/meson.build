@@ -13,8 +13,9 @@ effects_lib = static_library('effects',
 dep_effects = declare_dependency(link_with: effects_lib, include_directories: root_inc,
   dependencies: [dep_core, dep_membership])
 
-host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
-  dep_rekey, dep_setup, dep_status_collect, dep_watcher]
+releases_src = files('releases.c') # a unit test compiles it too
+host_deps = [dep_blackbox, dep_cfg_wire, dep_cmap, dep_effects, dep_health, dep_state_files,
+  dep_reload, dep_rekey, dep_setup, dep_status_collect, dep_watcher]
 host_lib = static_library('host',
   'capture_socket.c',
   'control.c',
@@ -28,10 +29,12 @@ host_lib = static_library('host',
   'control_ipc.c',
   'control_membership.c',
   'control_rekey.c',
+  'control_releases.c',
   'control_reload.c',
   'control_stats.c',
   'control_sync_timeout.c',
   'group_recorder.c',
+  releases_src,
   'ring_id_store.c',
   include_directories: root_inc,
   dependencies: host_deps)

@@ -148,7 +148,7 @@ const char *cn_replica_query_why(const struct cn_status *s, const struct cn_stat
 	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 
 	if (condition == CN_REPLICA_UNREPORTED) {
-		return "It sends no reports: its program uses the library of version 0.2.0.";
+		return "Its first report has not arrived yet.";
 	}
 	if (condition == CN_REPLICA_UNRESPONSIVE) {
 		return "Its reports have stopped: its program hangs or does not poll, or the ring "
@@ -243,7 +243,6 @@ static void find_mode(const struct cn_status *s, struct cn_replica_group *g)
 		if (r->durable != 0 && r->reported_ns > latest &&
 			cn_replica_query_condition(s, r) == CN_REPLICA_IS_READY) {
 			latest = r->reported_ns;
-			/* Release 0.3.0 names no mode. */
 			g->mode = health->mode == CN_MODE_DIRECT ? CN_MODE_DIRECT : CN_MODE_ORDERED;
 			g->sequencer = health->sequencer;
 		}

@@ -46,7 +46,7 @@ enum cn_status_gcm {
 	CN_STATUS_GCM_OFF, /**< coronet.crypto_gcm is off here, or it is the local node */
 	CN_STATUS_GCM_ACTIVE,
 	CN_STATUS_GCM_PENDING,  /**< it is not reached, or its answer is under way */
-	CN_STATUS_GCM_DECLINED, /**< it lacks the setting, or is a release without it */
+	CN_STATUS_GCM_DECLINED, /**< it lacks the setting */
 	CN_STATUS_GCM_COROSYNC,
 	CN_STATUS_GCM_NO_CIPHER, /**< totem.crypto_cipher is none here */
 	CN_STATUS_GCM_N

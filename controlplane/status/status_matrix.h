@@ -36,8 +36,7 @@ struct cn_status_peer {
 };
 
 enum cn_status_peer_flag {
-	CN_STATUS_PEER_RIVAL = 0x1, /**< it reports quorum in another ring than ours */
-	/* Release 0.5.0 uses 0x2. */
+	CN_STATUS_PEER_RIVAL = 0x1,          /**< it reports quorum in another ring than ours */
 	CN_STATUS_PEER_YIELDS = 0x4,         /**< local node: its quorum is suspended for a rival */
 	CN_STATUS_PEER_OTHER_PATIENCE = 0x8, /**< its totem.patience lastingly differs */
 	CN_STATUS_PEER_TIE_BREAKER = 0x10    /**< the member that breaks a tie of two equal sets */

@@ -8,12 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/** Bytes of the page of 0.1.0, whose `coronet` maps no smaller one. */
-#define TEXT_PAGE_SIZE 65536u
-#define STRINGS        offsetof(struct cn_status, strings)
-#define STATUS         offsetof(struct cn_status_page, status)
+#define STRINGS offsetof(struct cn_status, strings)
+#define STATUS  offsetof(struct cn_status_page, status)
 
-_Static_assert(sizeof(struct cn_status_page) > TEXT_PAGE_SIZE, "0.1.0 can read the notice");
 _Static_assert(STATUS == 256 && STRINGS % sizeof(uint64_t) == 0, "copied in words");
 _Static_assert(CN_STATUS_PATHS % sizeof(uint64_t) == 0, "copied in words");
 _Static_assert(CN_STATUS_SECTIONS % sizeof(uint64_t) == 0, "copied in words");
@@ -50,13 +47,6 @@ static void copy_fields(struct cn_status *to, const struct cn_status *from, size
 
 void cn_status_page_init(struct cn_status_page *p)
 {
-	static const char notice[] =
-		"error: this coronet is version 0.1.0 and cannot read the "
-		"status of a newer daemon; use the coronet that came with it\n";
-
-	_Static_assert(sizeof notice <= sizeof p->notice.text, "the notice fits");
-	memcpy(p->notice.text, notice, sizeof notice);
-	p->notice.len = sizeof notice - 1;
 	p->magic = CN_STATUS_PAGE_MAGIC;
 }
 
@@ -86,14 +76,15 @@ static int validate(const struct cn_status *s, size_t len, char *errbuf, size_t 
 {
 	const char *field = "size";
 
-	if (s->version != CN_STATUS_VERSION || (s->size > sizeof *s && s->size <= len)) {
+	if (s->version != CN_STATUS_VERSION || s->size < CN_STATUS_SIZE_MIN ||
+		(s->size > sizeof *s && s->size <= len)) {
 		(void)snprintf(errbuf, errlen,
 			"the daemon's status has version %u (%u bytes), and this coronet reads "
 			"version %u (%zu bytes): use the coronet that came with the running daemon",
 			s->version, s->size, CN_STATUS_VERSION, sizeof *s);
 		return -EPROTO;
 	}
-	if (s->size >= CN_STATUS_SIZE_MIN && s->size <= len) {
+	if (s->size <= len) {
 		field = cn_status_check(s);
 	}
 	if (field != NULL) {
@@ -110,11 +101,9 @@ int cn_status_page_read(
 	uint32_t seq;
 
 	if (len < STATUS + STRINGS || p->magic != CN_STATUS_PAGE_MAGIC) {
-		(void)snprintf(errbuf, errlen, "%s",
-			len == TEXT_PAGE_SIZE
-				? "the running daemon is version 0.1.0, whose status this coronet "
-				  "cannot read: restart the daemon, or use the coronet of 0.1.0"
-				: "the daemon's status page has an unknown format");
+		(void)snprintf(errbuf, errlen,
+			"the daemon's status page has an unknown format: use the coronet that came "
+			"with the running daemon");
 		return -EPROTO;
 	}
 	seq = __atomic_load_n(&p->seq, __ATOMIC_ACQUIRE); /* pairs with cn_status_page_write() */

@@ -13,7 +13,6 @@
 #define CN_STATUS_PAGE_COUNTERS   3u /**< struct cn_senders_page, the data plane's */
 #define CN_STATUS_PAGE_MEMBERSHIP 4u /**< struct cn_stats_page, membership's */
 
-/** Its zero byte keeps it from occurring in the text that a daemon of 0.1.0 has on this page. */
 #define CN_STATUS_PAGE_MAGIC 0x53004e43u
 
 /** Where the fields behind the strings begin. */
@@ -24,22 +23,15 @@
 /** The same for the bytes of the sections. */
 #define CN_STATUS_SECTIONS     offsetof(struct cn_status, sections.bytes)
 #define CN_STATUS_SECTIONS_END (CN_STATUS_SECTIONS + CN_STATUS_SECTIONS_CAP)
-/** The size of the first struct of this version. */
-#define CN_STATUS_SIZE_MIN 300848u
+/** The size of the struct in the oldest release that is read. */
+#define CN_STATUS_SIZE_MIN 2825064u
 
-_Static_assert(offsetof(struct cn_status, recent) +
-			       CN_STATUS_RECENT_CAP * sizeof(struct cn_status_recent) ==
-		       CN_STATUS_SIZE_MIN,
+_Static_assert(offsetof(struct cn_status, release) == CN_STATUS_SIZE_MIN,
 	"append new fields, or raise CN_STATUS_VERSION");
 
 /** The page. All up to status.size is the same in every version. */
 struct cn_status_page {
-	/** What the `coronet` of 0.1.0 takes for the status: a line that says it is too old. */
-	struct {
-		uint32_t seq;
-		uint32_t len;
-		char text[240];
-	} notice;
+	uint8_t padding[248];
 	uint32_t magic;
 	uint32_t seq; /**< odd during a write; 0: nothing has been written */
 	struct cn_status status;

@@ -42,7 +42,7 @@ struct cn_status_replica {
 	uint8_t replicas;
 };
 
-/** The rest of a report; zero from a replica or a daemon of release 0.3.0. */
+/** The rest of a report. */
 struct cn_status_replica_health {
 	uint64_t sync_ns; /**< of the last sync, or of the open request if that is longer */
 	int64_t skew_ns;
@@ -66,7 +66,7 @@ struct cn_status_sections {
 };
 
 struct cn_status_replicas {
-	uint32_t is_listed; /**< 0: this daemon does not know of replicas */
+	uint32_t padding;
 	uint32_t n;
 	uint32_t n_omitted; /**< those of the groups that did not fit */
 	uint32_t n_voters;

@@ -23,7 +23,6 @@ struct cn_latency {
 	struct cn_durations delivery;
 	/** Between two visits of the token, or two rounds of a parked one. */
 	struct cn_durations token;
-	/** Zeros in the page of a daemon up to release 0.7.0. */
 	struct cn_stage_times stage[CN_STAGE_N];
 };
 

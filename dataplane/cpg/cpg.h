@@ -91,7 +91,7 @@ struct cn_cpg {
 	bool wanting;                 /**< memory has been asked for */
 	bool activating;              /**< the changes that a new ring brings are being told */
 	uint32_t n_native;            /**< those of n_joined that are native */
-	const struct cn_order *order; /**< NULL: the daemon is too old for native members */
+	const struct cn_order *order; /**< NULL until it is attached */
 
 	/* The view that is or was synchronised last; sync_init() sets it. */
 	uint32_t rep;

@@ -140,9 +140,12 @@ static enum cn_cs try_join(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_req_cpg_join *r)
 {
 	struct cn_cpg_wire_name name = {.len = r->group.len};
-	bool native = (r->flags & CN_REQ_CPG_JOIN_NATIVE) != 0 && e->order != NULL;
+	bool native = (r->flags & CN_REQ_CPG_JOIN_NATIVE) != 0;
 	const struct cn_cpg_client *other;
 
+	if (native && (r->flags & CN_REQ_CPG_JOIN_CONFIGS) == 0) {
+		return CN_CS_VERSION;
+	}
 	if (name.len > CN_CPG_NAME_MAX) {
 		return CN_CS_NAME_TOO_LONG;
 	}
@@ -170,8 +173,6 @@ static enum cn_cs try_join(
 	c->pid = r->pid;
 	c->initial_totem = (r->flags & FLAG_INITIAL_TOTEM) != 0;
 	c->native.on = native;
-	c->native.configs = native && (r->flags & CN_REQ_CPG_JOIN_CONFIGS) != 0 &&
-			    e->host->clients->size > offsetof(struct cn_client_api, offsets);
 	e->n_joined++;
 	e->n_native += native;
 	return CN_CS_OK;
@@ -221,8 +222,7 @@ static enum cn_take request_join(
 			     c->name.len <= CN_EVENT_CPG_COMPACT_NAME_MAX;
 	}
 	if (cs == CN_CS_OK && c->native.on) {
-		e->host->clients->reply(c->client, cs, &joined,
-			c->native.configs ? sizeof joined : sizeof joined.local);
+		e->host->clients->reply(c->client, cs, &joined, sizeof joined);
 	} else {
 		answer(e, c->client, cs);
 	}

@@ -18,7 +18,7 @@ static void tell_config(struct cn_cpg *e, struct cn_cpg_client *c)
 	enum cn_cpg_config config = e->syncing ? CN_CPG_CONFIG_TRANSITIONAL : CN_CPG_CONFIG_REGULAR;
 	struct cn_event_native_config *ev;
 
-	if (!c->native.configs || c->native.config == config) {
+	if (!c->native.on || c->native.config == config) {
 		return;
 	}
 	c->native.config = config;
@@ -75,7 +75,7 @@ void cn_cpg_native_boundary(struct cn_cpg *e)
 enum cn_take cn_cpg_native_request(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
-	if (!c->native.configs) {
+	if (!c->native.on) {
 		return CN_TAKE_BAD;
 	}
 	if (r->type == CN_REQ_NATIVE_DIRECT) {

@@ -21,7 +21,6 @@ struct cn_cpg_native {
 	bool on;        /**< it has joined as one, and not left */
 	bool view_due;  /**< the ring has changed since its last view */
 	uint8_t quorum; /**< enum cn_native_quorum, as its last view says */
-	bool configs;   /**< it has joined with CN_REQ_CPG_JOIN_CONFIGS */
 	bool direct;    /**< it has asked for direct datagrams */
 	enum cn_cpg_config config;
 };

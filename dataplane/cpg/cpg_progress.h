@@ -52,7 +52,7 @@ struct cn_cpg_progress_client {
 /** The engine's part. */
 struct cn_cpg_progress {
 	struct cn_progress_link link;
-	cn_ns (*hot_timeout)(void *env); /**< NULL: the daemon knows no hot rings */
+	cn_ns (*hot_timeout)(void *env); /**< NULL until it is attached */
 	bool active;                     /**< records flow in this ring */
 	struct cn_list due;
 	struct cn_list timers;

@@ -64,7 +64,7 @@ void cn_cpg_reports_recall(struct cn_cpg *e, struct cn_cpg_client *c)
 {
 	/* A replica's first view precedes its options, so plain members get this too. */
 	const struct cn_cpg_kept_report *k =
-		c->native.configs && c->group != NULL ? find(&e->reports, c->group) : NULL;
+		c->native.on && c->group != NULL ? find(&e->reports, c->group) : NULL;
 	uint8_t buf[CN_REPLICA_REPORT_MAX];
 	struct cn_event_native_part *ev;
 	size_t len;

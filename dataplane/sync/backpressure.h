@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Between the daemon and the cpg engine: backpressure per group. The daemon announces the feature
- * only if its cpg module has this table. Other engines have no use for it, so it is not installed.
+ * Between the daemon and the cpg engine: backpressure per group. Other engines have no use for it,
+ * so it is not installed.
  */
 #ifndef CN_ENGINE_BACKPRESSURE_H
 #define CN_ENGINE_BACKPRESSURE_H
@@ -26,11 +26,5 @@ struct cn_engine_backpressure {
 	/** Writes the first cap slow readers to ret. @return how many there are @role control */
 	uint32_t (*slow_readers)(void *e, struct cn_slow_reader *ret, uint32_t cap);
 };
-
-/** @return the engine's `backpressure`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_backpressure *cn_engine_backpressure(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, backpressure) ? e->backpressure : NULL;
-}
 
 #endif

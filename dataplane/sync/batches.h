@@ -25,10 +25,4 @@ struct cn_engine_batches {
 		const struct cn_order *first);
 };
 
-/** @return the engine's `batches`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_batches *cn_engine_batches(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, batches) ? e->batches : NULL;
-}
-
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Between the daemon and the cpg engine: direct datagrams (CN_FEATURE_DIRECT), which travel from a
- * member of a group to other members outside the order. The daemon announces the feature only if
- * its cpg module has this table. Other engines have no use for it, so it is not installed.
+ * member of a group to other members outside the order. Other engines have no use for it, so it
+ * is not installed.
  */
 #ifndef CN_ENGINE_DIRECT_H
 #define CN_ENGINE_DIRECT_H
@@ -39,11 +39,5 @@ struct cn_engine_direct {
 	enum cn_verdict (*packet)(
 		void *e, const struct cn_frame *body, uint32_t node, bool foreign);
 };
-
-/** @return the engine's `direct`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_direct *cn_engine_direct(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, direct) ? e->direct : NULL;
-}
 
 #endif

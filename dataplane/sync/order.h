@@ -39,10 +39,4 @@ struct cn_engine_order {
 	void (*settled)(void *e);
 };
 
-/** @return the engine's `order`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_order *cn_engine_order(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, order) ? e->order : NULL;
-}
-
 #endif

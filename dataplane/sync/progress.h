@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Between the daemon and the cpg engine: progress records (CN_FEATURE_PROGRESS), which travel from
- * node to node outside the order. The daemon announces the feature only if its cpg module has this
- * table. Other engines have no use for it, so it is not installed.
+ * node to node outside the order. Other engines have no use for it, so it is not installed.
  */
 #ifndef CN_ENGINE_PROGRESS_H
 #define CN_ENGINE_PROGRESS_H
@@ -40,17 +39,5 @@ struct cn_engine_hot_ring {
 	 */
 	void (*attach)(void *e, cn_ns (*timeout)(void *env));
 };
-
-/** @return the engine's `hot_ring`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_hot_ring *cn_engine_hot_ring(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, hot_ring) ? e->hot_ring : NULL;
-}
-
-/** @return the engine's `progress`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_progress *cn_engine_progress(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, progress) ? e->progress : NULL;
-}
 
 #endif

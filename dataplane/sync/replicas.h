@@ -15,7 +15,7 @@ struct cn_known_replica {
 	bool is_first;     /**< of its group */
 	uint32_t node;
 	uint32_t pid;
-	cn_ns reported_at;                      /**< 0: never, as with the library of 0.2.0 */
+	cn_ns reported_at;                      /**< 0: not yet */
 	const struct cn_replica_report *report; /**< the last; all zero if there is none */
 };
 
@@ -27,11 +27,5 @@ struct cn_engine_replicas {
 	/** Calls fn for each replica, ascending by group, node and pid. @role control */
 	void (*each)(void *e, cn_known_replica_fn fn, void *env);
 };
-
-/** @return the engine's `replicas`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_replicas *cn_engine_replicas(const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, replicas) ? e->replicas : NULL;
-}
 
 #endif

@@ -2,9 +2,8 @@
 /*
  * Between the daemon and the cpg engine: short headers (CN_FEATURE_SHORT_HEADERS), which replace
  * group prefix, executive header and cpg header of a client's message. This is their codec and the
- * engine's table for them; cpg/cpg_short.h says how numbers are agreed. The daemon announces the
- * feature only if its cpg module has the table. Other engines have no use for it, so it is not
- * installed.
+ * engine's table for them; cpg/cpg_short.h says how numbers are agreed. Other engines have no use
+ * for it, so it is not installed.
  *
  *   u8 CN_SHORT_MARK, u8 part, u16 number, u16 check, [u32 msg_len if part is not 0], payload
  */
@@ -43,13 +42,6 @@ struct cn_engine_short_headers {
 	/** A message of that node, in total order. @return CN_OK or why it is dropped @role data */
 	enum cn_verdict (*message)(void *e, const struct cn_short_msg *m, uint32_t node);
 };
-
-/** @return the engine's `short_headers`; NULL also if its table ends before that. @role any */
-static inline const struct cn_engine_short_headers *cn_engine_short_headers(
-	const struct cn_engine *e)
-{
-	return e->size > offsetof(struct cn_engine, short_headers) ? e->short_headers : NULL;
-}
 
 /** @return true if the ordered message of len bytes claims a short header. @role any */
 static inline bool cn_short_is(const uint8_t *msg, uint32_t len)

@@ -351,7 +351,7 @@ void cn_sync_take_sync(struct cn_sync *s, const struct cn_pack_body *body, const
 	}
 }
 
-void cn_sync_take_announce(
+bool cn_sync_take_announce(
 	struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
 {
 	struct cn_announce a;
@@ -359,11 +359,11 @@ void cn_sync_take_announce(
 
 	if (cn_sync_wire_announce_decode(body->data, body->len, m->swapped, &a) != CN_OK) {
 		s->stats.malformed++;
-		return;
+		return false;
 	}
 	if (s->phase == PHASE_IDLE || s->phase == PHASE_TRANS || from == NULL || from->announced) {
 		s->stats.stale++;
-		return;
+		return false;
 	}
 	from->announced = true;
 	cn_sync_wait_announced(&s->wait, (uint32_t)(from - s->state));
@@ -374,6 +374,7 @@ void cn_sync_take_announce(
 	if ((a.features & CN_FEATURE_KEYS) == 0) {
 		leave_early(s);
 	}
+	return true;
 }
 
 void cn_sync_hear_early(struct cn_sync *s, uint32_t node)
@@ -424,7 +425,9 @@ static const struct cn_out *announcement(struct cn_sync *s)
 	struct cn_announce a = {.version = CN_SYNC_WIRE_ANNOUNCE_VERSION,
 		.features = s->conf.features,
 		.window = fixed ? s->conf.corosync.window_size : s->conf.window,
-		.rx_frames = s->conf.rx_capacity};
+		.rx_frames = s->conf.rx_capacity,
+		.release = s->conf.release,
+		.oldest = s->conf.oldest};
 	size_t len = cn_pack_wire_group_encode(s->buf, CN_PACK_GROUP_A);
 
 	len += cn_sync_wire_announce_encode(&a, s->buf + len, sizeof s->buf - len);
@@ -582,26 +585,17 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 			s->with_ready[n_ready++] = &s->services[i];
 		}
 		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
-			s->short_headers = cn_engine_short_headers(services[i].engine);
-			s->batches = cn_engine_batches(services[i].engine);
-			s->progress = cn_engine_progress(services[i].engine);
-			s->direct = cn_engine_direct(services[i].engine);
+			s->short_headers = services[i].engine->short_headers;
+			s->batches = services[i].engine->batches;
+			s->progress = services[i].engine->progress;
+			s->direct = services[i].engine->direct;
 			s->cpg = services[i].e;
-			s->order.ops = cn_engine_order(services[i].engine);
+			s->order.ops = services[i].engine->order;
 		}
 	}
 	if (s->order.ops != NULL) {
 		s->order.engine = s->cpg;
 		s->order.ops->attach(s->cpg, &s->order.now);
-	}
-	if (s->short_headers == NULL) {
-		s->conf.features &= ~(uint64_t)CN_FEATURE_SHORT_HEADERS;
-	}
-	if (s->progress == NULL) {
-		s->conf.features &= ~(uint64_t)CN_FEATURE_PROGRESS;
-	}
-	if (s->direct == NULL) {
-		s->conf.features &= ~(uint64_t)CN_FEATURE_DIRECT;
 	}
 	return s;
 }

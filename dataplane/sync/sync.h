@@ -78,15 +78,20 @@ struct cn_sync_ops {
 #define CN_SYNC_FIXED_WINDOW   1u
 #define CN_SYNC_FIXED_MESSAGES 2u
 
+/** What a daemon announces whatever its settings and engines. One that does not is too old. */
+#define CN_SYNC_FEATURES_ALWAYS                                                             \
+	(CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE | CN_FEATURE_ACCELERATED | \
+		CN_FEATURE_OWED | CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER)
+
 struct cn_sync_conf {
 	uint32_t size; /**< sizeof this struct */
 	uint32_t me;
 	struct cn_limits corosync; /**< limits with members that announce nothing */
 	uint32_t fixed;    /**< CN_SYNC_FIXED_*: which of them are configured, and never raised */
-	uint64_t features; /**< CN_FEATURE_* of this node; those of cpg only if its module has them
-			    */
+	uint64_t features; /**< CN_FEATURE_* of this node; those of cpg need that engine */
 	uint32_t window;   /**< frames a rotation that this node would allow if not configured */
-	uint32_t rx_capacity; /**< frames that this node buffers before it loses one */
+	uint32_t rx_capacity;     /**< frames that this node buffers before it loses one */
+	uint32_t release, oldest; /**< as in struct cn_announce */
 };
 
 #define CN_SYNC_STATS(X)                                               \

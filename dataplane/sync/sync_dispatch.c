@@ -62,12 +62,11 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 		s->stats.malformed++;
 		return;
 	}
-	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_ANNOUNCE) {
-		cn_sync_take_announce(s, body, m);
-		return;
-	}
 	msg.function = (uint16_t)h.function;
-	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_AGREE) {
+	if (cn_sync_wire_is_for_daemon(h.service, h.function)) {
+		if (h.function == CN_SYNC_WIRE_FN_ANNOUNCE && !cn_sync_take_announce(s, body, m)) {
+			return;
+		}
 		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,
 				   .service = CN_EXEC_CORONET,
 				   .msg = &msg});
@@ -75,7 +74,7 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 	}
 	backpressure = h.service == CN_EXEC_CORONET && h.function == CN_EXEC_FN_BACKPRESSURE;
 	svc = service_of(s, backpressure ? CN_EXEC_CPG : h.service);
-	if (svc == NULL || (backpressure && cn_engine_backpressure(svc->engine) == NULL)) {
+	if (svc == NULL || (backpressure && svc->engine->backpressure == NULL)) {
 		s->stats.unknown_service++;
 		return;
 	}

@@ -115,8 +115,8 @@ void cn_sync_ask_quorum(struct cn_sync *s);
 /** Handles a message of group "sync": a service list or a barrier. @role data */
 void cn_sync_take_sync(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m);
 
-/** Handles a member's announcement of its features. @role data */
-void cn_sync_take_announce(
+/** Handles a member's announcement of its features. @return true if it counts. @role data */
+bool cn_sync_take_announce(
 	struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m);
 
 /**

@@ -118,6 +118,8 @@ enum cn_verdict cn_sync_wire_announce_decode(
 	m.features = cn_rd_u64(&r);
 	m.window = cn_rd_u32(&r);
 	m.rx_frames = cn_rd_u32(&r);
+	m.release = m.version >= 2 ? cn_rd_u32(&r) : 0;
+	m.oldest = m.version >= 2 ? cn_rd_u32(&r) : 0;
 	if (!cn_rd_ok(&r) || m.version == 0 || m.window == 0 || m.rx_frames == 0) {
 		return CN_DROP_BODY;
 	}
@@ -134,12 +136,14 @@ size_t cn_sync_wire_announce_encode(const struct cn_announce *m, void *dst, size
 	struct cn_wr w = cn_wr_init(dst, cap);
 
 	cn_assert(cap >= CN_SYNC_WIRE_ANNOUNCE_LEN);
-	cn_assert(m->version != 0 && m->window != 0 && m->rx_frames != 0);
+	cn_assert(m->version >= 2 && m->window != 0 && m->rx_frames != 0);
 	cn_exec_wire_put(&w, CN_EXEC_CORONET, CN_SYNC_WIRE_FN_ANNOUNCE, CN_SYNC_WIRE_ANNOUNCE_LEN);
 	cn_wr_u32(&w, m->version);
 	cn_wr_zero(&w, 4);
 	cn_wr_u64(&w, m->features);
 	cn_wr_u32(&w, m->window);
 	cn_wr_u32(&w, m->rx_frames);
+	cn_wr_u32(&w, m->release);
+	cn_wr_u32(&w, m->oldest);
 	return CN_SYNC_WIRE_ANNOUNCE_LEN;
 }

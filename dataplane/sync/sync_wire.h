@@ -11,6 +11,7 @@
 #ifndef CN_SYNC_WIRE_H
 #define CN_SYNC_WIRE_H
 
+#include "dataplane/sync/exec_wire.h"
 #include "dataplane/totem/ring_id.h"
 #include "rings/base/bits.h"
 #include "rings/base/verdict.h"
@@ -21,7 +22,7 @@
 
 #define CN_SYNC_WIRE_BARRIER_LEN  32u
 #define CN_SYNC_WIRE_BUILD_LEN    552u
-#define CN_SYNC_WIRE_ANNOUNCE_LEN 40u
+#define CN_SYNC_WIRE_ANNOUNCE_LEN 48u
 /** Places in a service list. */
 #define CN_SYNC_WIRE_PLACES 128u
 /** Function of service CN_EXEC_CORONET that carries the announcement. */
@@ -29,7 +30,14 @@
 /** Function of that service for the control plane itself: a question about the configuration. */
 #define CN_SYNC_WIRE_FN_AGREE 2u
 /** Version of the announcement that is sent. */
-#define CN_SYNC_WIRE_ANNOUNCE_VERSION 1u
+#define CN_SYNC_WIRE_ANNOUNCE_VERSION 2u
+
+/** @return true for a message that goes to the control plane itself, not to an engine. @role any */
+static inline bool cn_sync_wire_is_for_daemon(uint32_t service, uint32_t function)
+{
+	return service == CN_EXEC_CORONET &&
+	       (function == CN_SYNC_WIRE_FN_ANNOUNCE || function == CN_SYNC_WIRE_FN_AGREE);
+}
 
 /** Kind of a message of group "sync": its bare id. */
 enum cn_sync_kind { CN_SYNC_BARRIER = 0, CN_SYNC_BUILD = 1 };
@@ -47,6 +55,8 @@ struct cn_announce {
 	uint64_t features;  /**< bits; a ring does what all members have */
 	uint32_t window;    /**< messages a rotation that it can take, at least 1 */
 	uint32_t rx_frames; /**< frames that its receive buffer holds, at least 1 */
+	uint32_t release;   /**< the sender's, as CN_RELEASE(); 0 in version 1 */
+	uint32_t oldest;    /**< the oldest release that it accepts in its ring; likewise */
 };
 
 /**
@@ -93,7 +103,7 @@ CN_MUST_CHECK enum cn_verdict cn_sync_wire_announce_decode(
 /**
  * Writes an announcement with its executive header, in host order.
  *
- * @param m   the announcement; no field that must be at least 1 is 0
+ * @param m   the announcement, from version 2; no field that must be at least 1 is 0
  * @param dst [cap bytes] where to
  * @param cap room [bytes], at least CN_SYNC_WIRE_ANNOUNCE_LEN (asserted)
  * @return bytes written

@@ -50,7 +50,7 @@ enum cn_attach_fd {
 /** What a page holds. */
 enum cn_attach_page {
 	CN_ATTACH_PAGE_IPC = 1, /**< struct cn_ipc_page; the next ones are the daemon's to number */
-	/** Data area of this client's direct queue. As a page, older libraries ignore it. */
+	/** Data area of this client's direct queue. */
 	CN_ATTACH_PAGE_DIRECT = 0x100
 };
 

@@ -24,6 +24,7 @@ enum cn_service {
 enum cn_cs {
 	CN_CS_OK = 1,
 	CN_CS_LIBRARY = 2,
+	CN_CS_VERSION = 3,
 	CN_CS_TRY_AGAIN = 6,
 	CN_CS_INVALID_PARAM = 7,
 	CN_CS_NO_MEMORY = 8,

@@ -12,13 +12,10 @@
 
 /**
  * In the flags of a JOIN: the member is native. Such a join is accepted during a synchronisation
- * too, and its answer has a struct cn_rep_cpg_local, which an older daemon's lacks.
+ * too, and is answered with a struct cn_rep_native_join.
  */
 #define CN_REQ_CPG_JOIN_NATIVE 0x80000000u
-/**
- * Beside it: the member reads CN_EVENT_NATIVE_CONFIG. A daemon that knows this flag, and with it
- * enum cn_req_native, answers with a struct cn_rep_native_join.
- */
+/** Beside it, always: a library without it is too old, and gets CN_CS_VERSION. */
 #define CN_REQ_CPG_JOIN_CONFIGS 0x40000000u
 
 /** Answer to such a JOIN. */
@@ -54,7 +51,7 @@ enum cn_req_native {
 	CN_REQ_NATIVE_PROGRESS = 17,
 	/** Flags: the number of receivers. Body: the last view's ring as a uint64_t, a struct
 	 * cn_native_member for each receiver, the datagram. Without receivers, the datagram is the
-	 * uint32_t id of a node that retransmits do not reach; release 0.4.0 ignores that. */
+	 * uint32_t id of a node that retransmits do not reach. */
 	CN_REQ_NATIVE_DIRECT = 18
 };
 
@@ -116,7 +113,7 @@ struct cn_event_native_part {
 };
 _Static_assert(sizeof(struct cn_event_native_part) == 24, "the part is aligned to 8");
 
-/** A view's quorum. Release 0.2.0 sends the first two, and takes all but 0 for quorum. */
+/** A view's quorum. */
 enum cn_native_quorum {
 	CN_NATIVE_NO_QUORUM,
 	CN_NATIVE_QUORUM,
@@ -138,8 +135,8 @@ _Static_assert(sizeof(struct cn_event_native_view) == 24, "layout");
 struct cn_event_native_config {
 	uint32_t regular;    /**< 0: transitional, or not yet synchronised; 1 */
 	uint32_t progress;   /**< 1: all nodes take progress records outside the order; 0 */
-	uint32_t direct_max; /**< longest direct datagram, or 0 [bytes]; release 0.3.0 omits it */
-	uint32_t hot;        /**< 1: every node polls; 0. Releases up to 0.6.0 omit it */
+	uint32_t direct_max; /**< longest direct datagram, or 0 [bytes] */
+	uint32_t hot;        /**< 1: every node polls; 0 */
 };
 
 /** In front of a progress record. */

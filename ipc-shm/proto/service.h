@@ -164,7 +164,7 @@ struct cn_client_api {
 	/** Asks for a call of report() when this node can send next. */
 	void (*schedule_report)(struct cn_client *c);
 
-	/* Members from here on are missing in older daemons: `size` says which exist. */
+	/* For any service. */
 
 	/** From now on the client slows no sender; it is cut off at the bound of its backlog. */
 	void (*no_backpressure)(struct cn_client *c);

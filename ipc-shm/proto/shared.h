@@ -42,7 +42,7 @@ struct cn_shared {
 	} sleeping[CN_SHARED_PLANES];
 	/** Written by the daemon: each by one plane. */
 	struct cn_reply_slot reply[CN_SHARED_PLANES];
-	/** Client to daemon, with the doorbell of `submit`. Unused space in release 0.3.0. */
+	/** Client to daemon, with the doorbell of `submit`. */
 	struct cn_spsc_var_ctl direct;
 	/** Set by the daemon before it hangs up, so that its heartbeat does not hide that. */
 	uint32_t disconnected;
@@ -110,7 +110,7 @@ struct cn_ipc_page {
 	uint32_t gate __attribute__((aligned(CN_CACHE_LINE)));
 	/**
 	 * CLOCK_MONOTONIC at a recent poll. While it is fresh, a client knows without a system call
-	 * that the daemon runs. It stays 0 in a daemon that may sleep, and up to release 0.7.0.
+	 * that the daemon runs. It stays 0 in a daemon that may sleep.
 	 */
 	uint64_t heartbeat_ns;
 	struct cn_ipc_stats stats __attribute__((aligned(CN_CACHE_LINE)));

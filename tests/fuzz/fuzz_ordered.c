@@ -129,7 +129,7 @@ static void sync_message(struct world *w, uint32_t from, enum cn_sync_kind kind,
 
 static void announce(struct world *w, uint32_t from, uint8_t size)
 {
-	struct cn_announce a = {.version = 1,
+	struct cn_announce a = {.version = 2,
 		.features = size % 4 != 3 ? FEATURES : CN_FEATURE_SAFE,
 		.window = size + 1u,
 		.rx_frames = size + 1u};
@@ -227,8 +227,9 @@ static void client(struct world *w, uint8_t what, uint8_t g)
 		(void)bed_join(*c, names[g % 3], g & 1, &m); /* whatever it is answered */
 		break;
 	case 2:
-		(void)bed_join(
-			*c, names[g % 3], CN_REQ_CPG_JOIN_NATIVE | (g & 1), &m); /* likewise */
+		(void)bed_join(*c, names[g % 3],
+			CN_REQ_CPG_JOIN_NATIVE | CN_REQ_CPG_JOIN_CONFIGS | (g & 1),
+			&m); /* likewise */
 		break;
 	case 6: /* any kind and guarantee */
 		if (!(*c)->held && bed_request(*c, CN_REQ_CPG_MCAST, 0, "x", 1) == CN_TAKE_SEND) {

@@ -84,6 +84,12 @@ def forms(args):
         members = coronet(run, "members").splitlines()
         if [m.split()[0] for m in members] != ["1", "2", "3"] or "(local)" not in members[0]:
             raise vsrun.Failed(f"members: {members}")
+        release = coronet(run, "version").split()[1]
+        vsrun.wait_for(lambda: coronet(run, "members").count(f"  Coronet {release}\n") == 3, 20,
+                       "the members' releases are not shown")
+        member = json.loads(coronet(run, "status", "--json"))["member"][1]
+        if (member["daemon"], member["release"]) != ("coronet", release):
+            raise vsrun.Failed(f"member: {member}")
         vsrun.wait_for(lambda: re.search(r"^srp.msg_delivered [1-9]", coronet(run, "stats"), re.M),
                        20, "no message is counted")
         groups = re.findall(r"^\S+ node (\d) pid \d+$", coronet(run, "groups"), re.M)

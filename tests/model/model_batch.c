@@ -237,7 +237,7 @@ static uint8_t *put(
 static void join(struct node *n, uint32_t i)
 {
 	struct cn_req_cpg_join r = {.group = {.len = 1, .value = {i == CLIENTS - 1 ? 'b' : 'a'}},
-		.flags = i == 0 ? CN_REQ_CPG_JOIN_NATIVE : 0,
+		.flags = i == 0 ? CN_REQ_CPG_JOIN_NATIVE | CN_REQ_CPG_JOIN_CONFIGS : 0,
 		.pid = 10 + i};
 
 	(void)put(&n->clients[i], CN_REQ_CPG_JOIN, i == 1 ? CN_REQ_CPG_COMPACT : 0, &r, sizeof r);

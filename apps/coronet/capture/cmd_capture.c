@@ -108,8 +108,7 @@ static void explain_absence(void)
 	page = cn_pages_find(&pages, CN_STATUS_PAGE_COUNTERS, sizeof *page);
 	if (page != NULL && cn_stats_page_find(page, "dpdk.0.link_up") != NULL) {
 		(void)fputs(PREFIX
-			"the daemon offers no captures: it is version 0.6.0 or older, or "
-			"its log says why. Restart it with this version, or capture on "
+			"the daemon offers no captures, and its log says why. Capture on "
 			"a mirror port of the switch\n",
 			stderr);
 	} else {

@@ -82,9 +82,8 @@ static void check_gcm(const struct cn_status *s, struct cn_findings *f)
 {
 	static const char *const reasons[CN_STATUS_GCM_N] = {
 		[CN_STATUS_GCM_DECLINED] =
-			"the setting is off there, or Coronet is older than 0.3.0. That traffic "
-			"has crypto_cipher and crypto_hash, which is slower. Upgrade and set it "
-			"there",
+			"the setting is off there. That traffic has crypto_cipher and "
+			"crypto_hash, which is slower. Set it there",
 		[CN_STATUS_GCM_COROSYNC] =
 			"Corosync lacks it. That traffic has crypto_cipher and crypto_hash, which "
 			"is slower. Run Coronet there, or turn the setting off",

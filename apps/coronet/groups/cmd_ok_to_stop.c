@@ -278,9 +278,7 @@ int cn_cmd_ok_to_stop(int argc, char **argv)
 		if (!is_asked) {
 			return CN_CMD_FAILED;
 		}
-		/* No waiting makes an old daemon know of replicas. */
-		if (answer == CN_STOP_YES || (q.since_ns != 0 && status.replicas.is_listed == 0) ||
-			cn_clock_now() >= o.deadline) {
+		if (answer == CN_STOP_YES || cn_clock_now() >= o.deadline) {
 			return conclude(answer, &q, why);
 		}
 		if (strcmp(why, told) != 0) {

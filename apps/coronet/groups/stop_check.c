@@ -237,11 +237,7 @@ enum cn_stop_answer cn_stop_check(
 
 		answer = CN_MAX(answer, of_group);
 	}
-	if (s->replicas.is_listed == 0) {
-		(void)fputs("The running daemon is too old to know of replicas. Ask on a node that "
-			    "has been upgraded.\n",
-			out);
-	} else if (s->replicas.n_omitted != 0) {
+	if (s->replicas.n_omitted != 0) {
 		(void)fprintf(out,
 			"The cluster has more than the %u replicas that can be judged.\n",
 			CN_STATUS_REPLICAS_CAP);

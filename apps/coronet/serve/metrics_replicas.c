@@ -41,7 +41,7 @@ static const struct family of_group[N_OF_GROUP] = {
 	[VERSION] = {"group_version", "Version of the service's logic, or 0."},
 };
 
-/** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
+/** Those from DISK on exist for durable replicas only. */
 enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS };
 /** These exist for replicas with a service only. */
 enum {

@@ -37,7 +37,7 @@ static void set_down(struct cn_reader *r, int error)
 	const char *cause = strerrordesc_np(error);
 
 	if (error == ENOENT || error == ECONNREFUSED) {
-		cause = "no daemon runs there, or one of version 0.1.0. Start or restart coronetd";
+		cause = "no daemon runs there. Start coronetd";
 	} else if (error == EAGAIN) {
 		cause = "the daemon does not answer. Check whether it is stopped or starved of CPU";
 	} else if (error == EACCES) {

@@ -12,7 +12,7 @@ static const struct {
 } states[CN_STATUS_GCM_N] = {
 	[CN_STATUS_GCM_ACTIVE] = {"active", "in effect"},
 	[CN_STATUS_GCM_PENDING] = {"pending", "no answer yet"},
-	[CN_STATUS_GCM_DECLINED] = {"declined", "not set there, or an older Coronet"},
+	[CN_STATUS_GCM_DECLINED] = {"declined", "not set there"},
 	[CN_STATUS_GCM_COROSYNC] = {"corosync", "not possible with Corosync"},
 	[CN_STATUS_GCM_NO_CIPHER] = {"no_cipher", "not possible without a crypto_cipher"},
 };

@@ -10,6 +10,7 @@
 #include "apps/coronet/status/matrix_output.h"
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
+#include "rings/base/release.h"
 #include "rings/base/time.h"
 
 #include <inttypes.h>
@@ -240,6 +241,22 @@ struct cn_phrase cn_status_text_member(const struct cn_status *s, uint32_t id)
 
 	cn_phrase_append(
 		&p, "%u %s%s", id, cn_status_text_name(s, id), id == s->node_id ? " (local)" : "");
+	return p;
+}
+
+struct cn_phrase cn_status_text_release(const struct cn_status_release *r)
+{
+	static const char *const kinds[CN_STATUS_RELEASE_N] = {[CN_STATUS_RELEASE_UNKNOWN] = "",
+		[CN_STATUS_RELEASE_COROSYNC] = "Corosync",
+		[CN_STATUS_RELEASE_UNNAMED] = "Coronet " CN_RELEASE_LAST_UNNAMED " or earlier",
+		[CN_STATUS_RELEASE_NAMED] = "Coronet",
+		[CN_STATUS_RELEASE_TOO_OLD] = "Coronet, too old"};
+	struct cn_phrase p = {0};
+
+	cn_phrase_append(&p, "%s", kinds[r->kind]);
+	if (r->number != 0) {
+		cn_phrase_append(&p, " " CN_RELEASE_FORMAT, CN_RELEASE_ARGS(r->number));
+	}
 	return p;
 }
 

@@ -317,7 +317,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Coronet's own. Senders keep no more frames in flight than the network "
 			"carries without loss or long queues, and short messages pass long ones. "
 			"`no` on any node turns both off, and so "
-			"does a member that runs Corosync or a release before 0.8.0."},
+			"does a member that runs Corosync."},
 	{"totem.busy_poll", U32, RESTART, .unit = "us", .min = 0, .max = 10000, .deflt = "100",
 		CONF(totem.busy_poll_us),
 		.help = "Coronet's own. With `idle: block`, how long the poll thread busy-polls "
@@ -526,8 +526,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"ipc.client_backlog", U32, RESTART, .unit = "MiB", .min = 2, .max = 65536, .deflt = "64",
 		CONF(ipc.client_backlog_mib),
 		.help = "Undelivered data that is kept for one slow client. When half of this "
-			"is used, the senders of its group are slowed; beside Corosync or "
-			"Coronet 0.1.0, the whole ring."},
+			"is used, the senders of its group are slowed; beside Corosync, "
+			"the whole ring."},
 	{"ipc.client_patience", U32, RESTART, .unit = "ms", .deflt = "10000",
 		CONF(ipc.client_patience_ms),
 		.help = "A client that slows senders is cut off if it takes less than 512 KiB "

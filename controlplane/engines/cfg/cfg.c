@@ -63,7 +63,7 @@ static enum cn_verdict take_key_phase(const struct cn_cfg_clients *e, const stru
 	struct cn_key_phase phase;
 	enum cn_verdict v = cn_cfg_wire_crypto_decode(m->data, m->len, m->swapped, &phase);
 
-	if (v == CN_OK && manage->size > offsetof(struct cn_manage, key_phase)) {
+	if (v == CN_OK) {
 		phase.node = m->node;
 		manage->key_phase(manage->env, &phase);
 	}

@@ -97,8 +97,7 @@ static bool knet_links_of(
 {
 	const struct cn_manage *m = s->host->manage;
 
-	return m->size >= offsetof(struct cn_manage, knet_links) + sizeof m->knet_links &&
-	       m->knet_links(m->env, node, ret, CN_REP_CFG_LINKS);
+	return m->knet_links(m->env, node, ret, CN_REP_CFG_LINKS);
 }
 
 /** "OK"; with knet a character for each node that fits: n for this one, else enabled + 2 * up. */

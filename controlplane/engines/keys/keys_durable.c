@@ -6,7 +6,7 @@
  *
  * A member that has not stored the number says so in its STATE message, and sends STORED when its
  * disk has recovered. The rule binds senders only: every member applies the changes and marks that
- * are delivered, so keys stay equal beside Coronet 0.1.0, which does not know it.
+ * are delivered, so keys stay equal even if a sender breaks it.
  */
 #include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"

@@ -35,7 +35,7 @@ struct cn_agree_msg {
 	uint32_t refused;         /**< ANSWER: 0: yes; else no */
 	char text[CN_AGREE_TEXT]; /**< ANSWER: why not; ends with a NUL */
 	/** ANSWER: the nodes that the sender's file removes. They follow the text, if there are
-	 * any, where releases up to 0.6.0 do not look. */
+	 * any. */
 	uint32_t n_removed;
 	uint32_t removed[CN_NODES_MAX];
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The optional tables of the cpg engine; see cpg_setup.h. */
+/* The tables of the cpg engine; see cpg_setup.h. */
 #include "controlplane/host/setup/cpg_setup.h"
 
 #include "dataplane/sync/direct.h"
@@ -9,15 +9,14 @@ const struct cn_engine_backpressure *cn_cpg_setup_backpressure(const struct cn_l
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
 
-	return cpg != NULL ? cn_engine_backpressure(cpg->engine) : NULL;
+	return cpg != NULL ? cpg->engine->backpressure : NULL;
 }
 
 const struct cn_batch_ops *cn_cpg_setup_batches(const struct cn_loader *loader)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
-	const struct cn_engine_batches *ops = cpg != NULL ? cn_engine_batches(cpg->engine) : NULL;
 
-	return ops != NULL ? &ops->clients : NULL;
+	return cpg != NULL ? &cpg->engine->batches->clients : NULL;
 }
 
 static void send_packet(
@@ -39,17 +38,16 @@ static cn_ns hot_timeout(void *env)
 struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, struct cn_core **core)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
-	const struct cn_engine_progress *ops = cpg != NULL ? cn_engine_progress(cpg->engine) : NULL;
 
-	if (ops == NULL) {
+	if (cpg == NULL) {
 		return (struct cn_core_progress){0};
 	}
-	ops->attach(cpg->e,
+	cpg->engine->progress->attach(cpg->e,
 		&(struct cn_progress_link){.env = core, .send = send_packet, .schedule = schedule});
-	if (cn_engine_hot_ring(cpg->engine) != NULL) {
-		cpg->engine->hot_ring->attach(cpg->e, hot_timeout);
-	}
-	return (struct cn_core_progress){.env = cpg->e, .packet = ops->packet, .run = ops->run};
+	cpg->engine->hot_ring->attach(cpg->e, hot_timeout);
+	return (struct cn_core_progress){.env = cpg->e,
+		.packet = cpg->engine->progress->packet,
+		.run = cpg->engine->progress->run};
 }
 
 static uint32_t longest_datagram(void *env)
@@ -75,15 +73,14 @@ static void datagrams_stalled(void *env, uint32_t node)
 struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct cn_core **core)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
-	const struct cn_engine_direct *ops = cpg != NULL ? cn_engine_direct(cpg->engine) : NULL;
 
-	if (ops == NULL) {
+	if (cpg == NULL) {
 		return (struct cn_core_direct){0};
 	}
-	ops->attach(cpg->e, &(struct cn_direct_link){.env = core,
-				    .longest = longest_datagram,
-				    .has_room = has_room,
-				    .send = send_datagram,
-				    .stalled = datagrams_stalled});
-	return (struct cn_core_direct){.env = cpg->e, .packet = ops->packet};
+	cpg->engine->direct->attach(cpg->e, &(struct cn_direct_link){.env = core,
+						    .longest = longest_datagram,
+						    .has_room = has_room,
+						    .send = send_datagram,
+						    .stalled = datagrams_stalled});
+	return (struct cn_core_direct){.env = cpg->e, .packet = cpg->engine->direct->packet};
 }

@@ -26,6 +26,7 @@
 #include "ipc-shm/server/desk_item.h"
 #include "rings/base/assert.h"
 #include "rings/base/prefault.h"
+#include "rings/base/release.h"
 #include "rings/ring/pool.h"
 #include "rings/wake/thread.h"
 
@@ -357,12 +358,11 @@ static int open_sync(struct cn_planes *p)
 		.corosync = {.window_size = p->totem.window_size,
 			.max_messages = p->totem.max_messages},
 		.fixed = limits_fixed(&p->conf->totem),
-		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
-			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
-			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS | CN_FEATURE_DIRECT |
-			    CN_FEATURE_FRAME_HANDOVER | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+		.features = CN_SYNC_FEATURES_ALWAYS | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
-		.rx_capacity = p->caps.rx_capacity};
+		.rx_capacity = p->caps.rx_capacity,
+		.release = CN_RELEASE(CN_VERSION_MAJOR, CN_VERSION_MINOR, CN_VERSION_PATCH),
+		.oldest = CN_RELEASE_OLDEST};
 	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);
 
 	if (mem == NULL) {
@@ -371,8 +371,9 @@ static int open_sync(struct cn_planes *p)
 	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != NULL) {
 		sc.features |= CN_FEATURE_KEYS;
 	}
-	if (cn_cpg_setup_backpressure(p->loader) != NULL) {
-		sc.features |= CN_FEATURE_BACKPRESSURE;
+	if (cn_loader_find(p->loader, CN_SERVICE_CPG) != NULL) {
+		sc.features |= CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
+			       CN_FEATURE_PROGRESS | CN_FEATURE_DIRECT;
 	}
 	if (p->conf->totem.congestion_control) {
 		sc.features |= CN_FEATURE_CONGESTION | CN_FEATURE_INTERLEAVE;

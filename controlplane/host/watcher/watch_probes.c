@@ -28,7 +28,7 @@ static bool is_other_member(const struct cn_status *s, uint32_t id)
 
 /**
  * Is this node about to switch keys? A member that has switched already would drop a probe under
- * the old key, and up to release 0.8.0 also log it. While a key change still waits for some member,
+ * the old key. While a key change still waits for some member,
  * nobody has switched, and that wait may be long.
  */
 static bool is_about_to_switch(const struct cn_rekey *keys)

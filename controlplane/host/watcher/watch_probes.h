@@ -6,8 +6,8 @@
  * and the peer passes it as far as its failure detector, which only counts it. Whatever would stop
  * the notice therefore stops the probe: a firewall, a dead watcher, an outdated key or address.
  *
- * A node gets probes only while its heartbeats ask for them. Older releases never ask. Nor does a
- * ring with Corosync's patience, to which a notice saves no time.
+ * A node gets probes only while its heartbeats ask for them. A ring with Corosync's patience
+ * does not, because a notice saves it no time.
  *
  * A node misses probes only from a member that it hears, whose heartbeats announce a watcher, and
  * whose notice has an address to go to. Any other silence would be no evidence of a fault.

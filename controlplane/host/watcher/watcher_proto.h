@@ -62,9 +62,6 @@ struct cn_watcher_page {
 	} probes;
 };
 
-/** The page of an embedded node of release 0.6.0 ends before the probes [bytes]. */
-#define CN_WATCHER_PAGE_MIN offsetof(struct cn_watcher_page, probes)
-
 /** Exit status of the watcher. */
 enum cn_watcher_exit {
 	CN_WATCHER_REPORTED,

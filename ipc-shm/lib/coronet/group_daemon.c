@@ -276,7 +276,7 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 		free_link(l);
 		return err;
 	}
-	if (answer.len < sizeof joined.local) {
+	if (answer.len < sizeof joined) {
 		close_link(l, false);
 		return CS_ERR_NOT_SUPPORTED;
 	}
@@ -285,7 +285,6 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 		.self = {.node = joined.local.nodeid, .pid = join->pid},
 		.ops = &ops,
 		.env = l,
-		.has_options = answer.len >= sizeof joined,
 		.origin = {.join = cn_group_daemon_join, .node = node, .request = *join}};
 	if (l->conn->direct_map.base != NULL) {
 		cn_spsc_var_prod_init(&ret->direct, &l->conn->shared->direct,

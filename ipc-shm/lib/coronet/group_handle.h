@@ -76,7 +76,6 @@ struct cn_group_link {
 	struct coronet_member self;
 	const struct cn_group_link_ops *ops;
 	void *env;
-	bool has_options; /**< the node knows enum cn_req_native */
 	struct cn_group_origin origin;
 };
 

@@ -32,9 +32,6 @@ static cs_error_t send_options(struct cn_group *g, uint32_t options)
 		((options & CN_GROUP_DIRECT) != 0 ? CN_NATIVE_WANTS_DIRECT : 0) |
 		((options & CN_GROUP_NO_BACKPRESSURE) != 0 ? CN_NATIVE_NO_BACKPRESSURE : 0);
 
-	if (!g->link.has_options) {
-		return CS_ERR_NOT_SUPPORTED;
-	}
 	return cn_group_request(g, CN_REQ_NATIVE_OPTIONS, flags, "", 0);
 }
 

@@ -22,10 +22,10 @@ enum cn_group_option {
 	CN_GROUP_NO_BACKPRESSURE = 0x4,
 	/**
 	 * With CN_GROUP_PROGRESS: the replicas' reports, as messages of CN_NATIVE_KIND_REPORT. One
-	 * of node 0 is what this node remembers of the group. A daemon of release 0.3.0 gives none.
+	 * of node 0 is what this node remembers of the group.
 	 */
 	CN_GROUP_REPORTS = 0x8,
-	/** With CN_GROUP_PROGRESS: CN_GROUP_EVENT_DIRECT. A daemon of release 0.3.0 gives none. */
+	/** With CN_GROUP_PROGRESS: CN_GROUP_EVENT_DIRECT. */
 	CN_GROUP_DIRECT = 0x10
 };
 
@@ -65,8 +65,7 @@ enum cn_group_event {
  * cn_group_rejoin().
  *
  * @param options enum cn_group_option
- * @return CS_OK; CS_ERR_NOT_SUPPORTED: the daemon is too old; CS_ERR_BAD_OPERATION: an event has
- *   been polled, or a claim is open
+ * @return CS_OK; CS_ERR_BAD_OPERATION: an event has been polled, or a claim is open
  * @role owner of g
  */
 CN_MUST_CHECK cs_error_t cn_group_options(struct cn_group *g, uint32_t options);

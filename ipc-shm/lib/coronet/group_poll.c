@@ -203,12 +203,12 @@ static enum step take_config(
 	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
 {
 	enum cn_group_config before = g->config;
-	struct cn_event_native_config c = {0};
+	struct cn_event_native_config c;
 
-	if (rec->len < offsetof(struct cn_event_native_config, direct_max)) {
+	if (rec->len < sizeof c) {
 		return STEP_BAD;
 	}
-	memcpy(&c, rec->data, CN_MIN((size_t)rec->len, sizeof c));
+	memcpy(&c, rec->data, sizeof c);
 	g->direct_max =
 		(g->options & CN_GROUP_DIRECT) != 0 && g->link.direct.cap != 0 ? c.direct_max : 0;
 	g->hot = c.hot != 0;

@@ -46,7 +46,8 @@ struct attack {
 static void join(struct hostile *h)
 {
 	struct cn_req_cpg_join body = {.group = {.len = 3, .value = "mad"},
-		.flags = hostile_rnd() % 2 == 0 ? CN_REQ_CPG_JOIN_NATIVE : 0,
+		.flags = hostile_rnd() % 2 == 0 ? CN_REQ_CPG_JOIN_NATIVE | CN_REQ_CPG_JOIN_CONFIGS
+						: 0,
 		.pid = (uint32_t)getpid()};
 
 	hostile_put(h, CN_REQ_CPG_JOIN, 0, &body, sizeof body);

@@ -93,7 +93,6 @@ bool reports_allow_stop(const struct slot *victim, cn_ns since)
 	cn_status_init(&status);
 	status.written_ns = q.since_ns = CN_SEC(100);
 	status.quorum = CN_STATUS_QUORUM_UNCOUNTED;
-	all->is_listed = 1;
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		struct cn_status_span *span = &status.sections.of[all->n];
 

@@ -43,7 +43,6 @@ static void collect(void)
 	s.written_ns = snap.at;
 	s.node_id = snap.me + 1;
 	s.quorum = CN_STATUS_QUORUM_YES;
-	s.replicas.is_listed = 1;
 	for (uint32_t id = 1; id <= snap.n; id++) {
 		add_node(id, "n", true);
 		s.votes += question.votes[id - 1];
@@ -144,8 +143,7 @@ static void left_out__has_a_replica__it_is_no_copy(void **state)
 	begin(5, 4);
 	cut(1, 3);
 	expect(4, CN_STOP_NO, LEAVES(3) "it does not hear node 1.\n");
-	s.replicas = (struct cn_status_replicas){
-		.is_listed = 1, .n = 3, .n_voters = 3, .voter = {1, 2, 3}};
+	s.replicas = (struct cn_status_replicas){.n = 3, .n_voters = 3, .voter = {1, 2, 3}};
 	for (uint32_t i = 0, name = cn_status_add_str(&s, "g").offset; i < 3; i++) {
 		s.replicas.replica[i] = (struct cn_status_replica){.reported_ns = s.written_ns,
 			.node = i + 2,

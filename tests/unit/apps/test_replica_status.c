@@ -27,8 +27,7 @@ static int begin(void **state)
 	s.quorum = CN_STATUS_QUORUM_YES;
 	s.votes = 3;
 	s.quorum_votes = 2;
-	s.replicas = (struct cn_status_replicas){
-		.is_listed = 1, .n = 3, .n_voters = 4, .voter = {1, 2, 3, 4}};
+	s.replicas = (struct cn_status_replicas){.n = 3, .n_voters = 4, .voter = {1, 2, 3, 4}};
 	replica = s.replicas.replica;
 	for (uint32_t i = 0; i < 3; i++) {
 		replica[i] = (struct cn_status_replica){.reported_ns = s.written_ns,
@@ -201,8 +200,6 @@ static void something_is_not_known__never_yes(void **state)
 	assert_int_equal(may_stop(), CN_STOP_UNKNOWN);
 	replica[1] = reported;
 	s.replicas.n_omitted = 1;
-	assert_int_equal(may_stop(), CN_STOP_UNKNOWN);
-	s.replicas = (struct cn_status_replicas){0};
 	assert_int_equal(may_stop(), CN_STOP_UNKNOWN);
 }
 

@@ -196,7 +196,7 @@ static void text_and_json__gcm__nodes_by_state(void **state)
 	expect_json("'gcm': {'wanted': true, 'active': [2], 'pending': [], 'declined': [3],"
 		    "'corosync': [], 'no_cipher': []}");
 	assert_non_null(strstr(text(), "\nAES-GCM: node 2: in effect\n"
-				       "AES-GCM: node 3: not set there, or an older Coronet\n"));
+				       "AES-GCM: node 3: not set there\n"));
 }
 
 static void json__nothing_known__null_and_empty_lists(void **state)
@@ -215,7 +215,7 @@ static void json__nothing_known__null_and_empty_lists(void **state)
 		    "'unheard': [], 'recent': [], 'unwritable': [], 'engine': []");
 }
 
-/** As release 0.2.0 writes a name into the page: unfiltered. */
+/** Another process writes the page, so a name there may be unfiltered. */
 static void add_raw_node(uint32_t id, const char *name)
 {
 	add_node(id, name, false);

@@ -25,7 +25,7 @@ static void deliver__by_flag_and_name__compact_or_full(void **state)
 		{CN_REQ_CPG_COMPACT, LONGEST, "compact " LONGEST " 1/10 text\n"},
 		{CN_REQ_CPG_COMPACT, LONGEST "+", "deliver " LONGEST "+ 1/10 text\n"},
 		{CN_REQ_CPG_COMPACT, "g", "compact g 1/10 text\n"},
-		{0, "g", "deliver g 1/10 text\n"}, /* the library of release 0.1.0 */
+		{0, "g", "deliver g 1/10 text\n"}, /* a client that does not ask for it */
 	};
 	static struct bed_node b;
 	struct cn_client *c;

@@ -161,12 +161,15 @@ static struct bed_msg join(void)
 {
 	struct bed_msg m;
 
-	assert_int_equal(bed_join(w.member, "g", CN_REQ_CPG_JOIN_NATIVE, &m), CN_CS_OK);
-	assert_int_equal(w.member->reply_len, sizeof(struct cn_rep_cpg_local));
+	assert_int_equal(bed_join(w.member, "g", CN_REQ_CPG_JOIN_NATIVE, &m), CN_CS_VERSION);
+	assert_int_equal(
+		bed_join(w.member, "g", CN_REQ_CPG_JOIN_NATIVE | CN_REQ_CPG_JOIN_CONFIGS, &m),
+		CN_CS_OK);
+	assert_int_equal(w.member->reply_len, sizeof(struct cn_rep_native_join));
 	return m;
 }
 
-#define JOINED "confchg g members 1/7 joined 1/7:1\n"
+#define JOINED "confchg g members 1/7 joined 1/7:1\nregular\n"
 
 static int with_quorum(void **state)
 {
@@ -206,11 +209,11 @@ static void deliver__transitional_or_synchronising__not_confirmed(void **state)
 	assert_int_equal(w.member->ring, 4);
 	configuration(CN_CONF_REGULAR, 1);
 	send(SAFE);
-	bed_expect(w.member, "message x\nview 8\nmessage x\n");
+	bed_expect(w.member, "transitional\nmessage x\nview 8\nmessage x\n");
 	synchronise(false);
 	answer(true);
 	send(SAFE);
-	bed_expect(w.member, "view 8 quorate safe\nconfirmed x\n");
+	bed_expect(w.member, "regular\nview 8 quorate safe\nconfirmed x\n");
 }
 
 static void ready__new_ring__waits_for_its_quorum(void **state)
@@ -218,10 +221,10 @@ static void ready__new_ring__waits_for_its_quorum(void **state)
 	(void)state;
 	new_ring(1);
 	assert_false(cn_sync_ready(w.sync));
-	bed_expect(w.member, "");
+	bed_expect(w.member, "transitional\n");
 	answer(false);
 	send(SAFE);
-	bed_expect(w.member, "view 8 safe\nmessage x\n");
+	bed_expect(w.member, "view 8 safe\nregular\nmessage x\n");
 }
 
 static void deliver__in_the_frame_of_the_last_barrier__not_confirmed(void **state)
@@ -231,7 +234,7 @@ static void deliver__in_the_frame_of_the_last_barrier__not_confirmed(void **stat
 	w.same_frame = true;
 	send(SAFE);
 	answer(true);
-	bed_expect(w.member, "view 8\nmessage x\nview 8 quorate safe\n");
+	bed_expect(w.member, "transitional\nview 8\nregular\nmessage x\nview 8 quorate safe\n");
 }
 
 static void quorum__lost_and_regained_in_a_ring__takes_effect_at_its_message(void **state)
@@ -263,7 +266,7 @@ static void quorum__answer_to_an_earlier_question__ignored(void **state)
 	configuration(CN_CONF_TRANSITIONAL, 1);
 	answer(true);
 	send(SAFE);
-	bed_expect(w.member, "message x\n");
+	bed_expect(w.member, "transitional\nmessage x\n");
 	configuration(CN_CONF_REGULAR, 1);
 	synchronise(false);
 	cn_sync_quorum(w.sync, earlier, true, false);
@@ -276,7 +279,7 @@ static void deliver__beside_corosync__not_confirmed(void **state)
 	new_ring(2);
 	answer(true);
 	send(SAFE);
-	bed_expect(w.member, "view 8 quorate\nmessage x\n");
+	bed_expect(w.member, "transitional\nview 8 quorate\nregular\nmessage x\n");
 }
 
 static void deliver__no_provider__not_confirmed(void **state)

@@ -2,9 +2,8 @@
 test_modules = []
 foreach name, args : {
     'good': ['-DMODULE_SERVICE=9'],
-    # With a table of the first size that ABI 4 had.
-    'late': ['-DMODULE_SERVICE=12', '-DMODULE_PRIORITY=2',
-      '-DMODULE_SIZE=offsetof(struct cn_engine, backpressure)'],
+    'late': ['-DMODULE_SERVICE=12', '-DMODULE_PRIORITY=2'],
+    'short': ['-DMODULE_SERVICE=12', '-DMODULE_SIZE=offsetof(struct cn_engine, backpressure)'],
     'far': ['-DMODULE_SERVICE=63', '-DMODULE_PRIORITY=9'],
     'twin': ['-DMODULE_SERVICE=9'],
     'old': ['-DMODULE_SERVICE=10', '-DMODULE_ABI=0'],

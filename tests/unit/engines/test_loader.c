@@ -76,8 +76,9 @@ static void expect(const char *what)
 
 /* --- a directory of modules --- */
 
-static const char *const modules[] = {"good", "late", "twin", "old", "bare", "broken", "mute",
-	"halfsync", "far", "unused", "first", "onunused", "lonely", "hen", "egg", "turnless"};
+static const char *const modules[] = {"good", "late", "twin", "old", "short", "bare", "broken",
+	"mute", "halfsync", "far", "unused", "first", "onunused", "lonely", "hen", "egg",
+	"turnless"};
 
 static int setup(void **state)
 {
@@ -196,6 +197,7 @@ static void loader_open__something_is_wrong__refused_by_name(void **state)
 		const char *why;
 	} t[] = {
 		{"old", -EINVAL, "another version"},
+		{"short", -EINVAL, "rebuild it"},
 		{"bare", -EINVAL, "exports no cn_engine_v1"},
 		{"mute", -EINVAL, "no handler for its messages"},
 		{"halfsync", -EINVAL, "without handlers for it"},

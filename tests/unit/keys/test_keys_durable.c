@@ -124,7 +124,7 @@ static void stored__of_another_ring__ignored(void **state)
 	assert_int_equal(set(2, "new"), -EACCES);
 }
 
-/** Coronet 0.1.0 sends changes in such a ring, and applies them. */
+/** The rule binds senders only: a member that skipped a change would differ. */
 static void write__delivered_although_read_only__applied(void **state)
 {
 	(void)state;

@@ -93,39 +93,26 @@ static void read__another_version_or_more_fields__refused(void **state)
 	expect_error(sizeof shared, -EPROTO, "use the coronet that came with the running daemon");
 }
 
-static void read__first_size_of_this_version__later_fields_are_zero(void **state)
+static void read__oldest_size__later_fields_are_zero(void **state)
 {
 	(void)state;
 	cn_status_page_write(page, &status);
 	page->status.size = CN_STATUS_SIZE_MIN;
 	memset((char *)&page->status + CN_STATUS_SIZE_MIN, 0xff, sizeof got - CN_STATUS_SIZE_MIN);
 	assert_int_equal(read_page(sizeof *page), 0);
-	for (size_t i = CN_STATUS_SIZE_MIN; i < CN_STATUS_PATHS; i++) {
+	for (size_t i = CN_STATUS_SIZE_MIN; i < sizeof got; i++) {
 		assert_int_equal(((char *)&got)[i], 0);
 	}
+	page->status.size = CN_STATUS_SIZE_MIN - 8;
+	expect_error(sizeof *page, -EPROTO, "use the coronet that came with the running daemon");
 }
 
-static void read__page_of_0_1_0_or_none__says_so(void **state)
+static void read__foreign_page_or_none__says_so(void **state)
 {
 	(void)state;
 	memset(page, 'x', 65536);
-	expect_error(65536, -EPROTO, "the running daemon is version 0.1.0");
 	expect_error(sizeof *page, -EPROTO, "unknown format");
 	assert_int_equal(cn_status_page_read(NULL, 0, &got, why, sizeof why), -EPROTO);
-}
-
-/** The `coronet` of 0.1.0 reads a sequence number, a length and that much text. */
-static void init__as_0_1_0_reads_it__a_notice_without_a_time(void **state)
-{
-	const uint32_t *head = (const uint32_t *)page;
-	const char *text = (const char *)&head[2];
-
-	(void)state;
-	cn_status_page_write(page, &status);
-	assert_int_equal(head[0] % 2, 0);
-	assert_int_equal(head[1], strlen(text));
-	assert_non_null(strstr(text, "cannot read the status of a newer daemon"));
-	assert_null(strstr(text, "written at ms")); /* without it, its diagnose gives no verdict */
 }
 
 static void read__field_out_of_range__named(void **state)
@@ -139,7 +126,6 @@ static void read__field_out_of_range__named(void **state)
 		uint32_t value;
 		const char *text;
 	} cases[] = {
-		BAD(size, CN_STATUS_SIZE_MIN - 8, "size"),
 		BAD(n_peers, UINT32_MAX, "n_peers"),
 		BAD(failed.n, CN_NODES_MAX + 1, "failed.n"),
 		BAD(size, UINT32_MAX, "size"),
@@ -262,9 +248,8 @@ int main(void)
 		CASE(read__written__the_same_status),
 		CASE(read__unwritten_or_being_written__try_again),
 		CASE(read__another_version_or_more_fields__refused),
-		CASE(read__first_size_of_this_version__later_fields_are_zero),
-		CASE(read__page_of_0_1_0_or_none__says_so),
-		CASE(init__as_0_1_0_reads_it__a_notice_without_a_time),
+		CASE(read__oldest_size__later_fields_are_zero),
+		CASE(read__foreign_page_or_none__says_so),
 		CASE(read__field_out_of_range__named),
 		CASE(add_str__no_space__counted_and_shown_as_question_mark),
 		CASE(read__whole_write_during_the_copy__try_again),

@@ -326,7 +326,7 @@ void bed_barrier(uint32_t from)
 void bed_announce(uint32_t from, uint64_t features, uint32_t window, uint32_t rx_frames)
 {
 	struct cn_announce a = {
-		.version = 1, .features = features, .window = window, .rx_frames = rx_frames};
+		.version = 2, .features = features, .window = window, .rx_frames = rx_frames};
 	uint8_t buf[128];
 	size_t len = cn_pack_wire_group_encode(buf, CN_PACK_GROUP_A);
 

@@ -124,6 +124,8 @@ static void early_lists(uint64_t features)
 	bed_expect("send list 1.8 a4\nsend announcement 3 400 300\nsend state 7.104\n");
 	bed_announce(1, 4, 400, 300);
 	bed_announce(2, features, 400, 300);
+	bed_announce(2, features, 400, 300); /* only the first counts, and is passed on */
+	bed_expect("forward message 40: fn 0 of 1\nforward message 40: fn 0 of 2\n");
 	bed_list(1, 0xa4);
 	bed_list(2, 0xa4);
 }

@@ -79,8 +79,8 @@ static void deliver(const void *data, uint32_t len, bool swapped)
 	free(copy);
 }
 
-/** Node 1 forms a ring by itself, with a cpg module whose table has so many bytes. */
-static void form_ring(size_t table_size, uint64_t features)
+/** Node 1 forms a ring by itself. */
+static void form_ring(uint64_t features)
 {
 	static const struct cn_engine_short_headers short_headers = {op_start, op_message};
 	static const struct cn_engine_ordered ordered = {
@@ -98,7 +98,6 @@ static void form_ring(size_t table_size, uint64_t features)
 		.window = 50,
 		.rx_capacity = 100};
 
-	engine.size = (uint32_t)table_size;
 	instance = malloc(cn_sync_size());
 	assert_non_null(instance);
 	(void)cn_sync_init(
@@ -125,7 +124,7 @@ static int teardown(void **state)
 static void feature__all_announce_it__engine_is_started(void **state)
 {
 	(void)state;
-	form_ring(sizeof(struct cn_engine), CN_FEATURE_SHORT_HEADERS);
+	form_ring(CN_FEATURE_SHORT_HEADERS);
 	assert_int_equal(agreed, CN_FEATURE_SHORT_HEADERS);
 	assert_int_equal(n_starts, 1);
 }
@@ -133,19 +132,8 @@ static void feature__all_announce_it__engine_is_started(void **state)
 static void feature__not_announced__engine_is_not_started(void **state)
 {
 	(void)state;
-	form_ring(sizeof(struct cn_engine), CN_FEATURE_SAFE);
+	form_ring(CN_FEATURE_SAFE);
 	assert_int_equal(n_starts, 0);
-}
-
-static void feature__older_cpg_module__not_announced_and_messages_dropped(void **state)
-{
-	(void)state;
-	form_ring(offsetof(struct cn_engine, short_headers),
-		CN_FEATURE_SAFE | CN_FEATURE_SHORT_HEADERS);
-	deliver("\xC5\0\1\1\2\2x", 7, false);
-	assert_int_equal(agreed, CN_FEATURE_SAFE);
-	assert_int_equal(n_starts + n_messages, 0);
-	assert_int_equal(cn_sync_stats(instance)->unknown_group, 1);
 }
 
 static void message__either_byte_order__same_fields_and_counted_as_cpg(void **state)
@@ -153,7 +141,7 @@ static void message__either_byte_order__same_fields_and_counted_as_cpg(void **st
 	const bool little = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__;
 
 	(void)state;
-	form_ring(sizeof(struct cn_engine), CN_FEATURE_SHORT_HEADERS);
+	form_ring(CN_FEATURE_SHORT_HEADERS);
 	for (uint32_t big = 0; big < 2; big++) {
 		bool swapped = (big != 0) == little;
 		deliver(big ? "\xC5\0\1\2\3\4xy" : "\xC5\0\2\1\4\3xy", 8, swapped);
@@ -172,7 +160,7 @@ static void message__either_byte_order__same_fields_and_counted_as_cpg(void **st
 static void message__malformed_or_refused__counted_by_cause(void **state)
 {
 	(void)state;
-	form_ring(sizeof(struct cn_engine), CN_FEATURE_SHORT_HEADERS);
+	form_ring(CN_FEATURE_SHORT_HEADERS);
 	for (uint32_t len = 1; len < CN_SHORT_PART_LEN; len++) {
 		deliver("\xC5\1\1\1\2\2\0\0\0\0", len, false); /* a truncated header */
 	}
@@ -194,7 +182,6 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(feature__all_announce_it__engine_is_started),
 		TEST(feature__not_announced__engine_is_not_started),
-		TEST(feature__older_cpg_module__not_announced_and_messages_dropped),
 		TEST(message__either_byte_order__same_fields_and_counted_as_cpg),
 		TEST(message__malformed_or_refused__counted_by_cause),
 	};

@@ -19,8 +19,12 @@ static uint8_t bytes[1024];
 static const struct cn_sync_msg barrier = {.kind = CN_SYNC_BARRIER, .ring = {.rep = 1, .seq = 5}};
 static const struct cn_sync_msg build = {
 	.kind = CN_SYNC_BUILD, .ring = {.rep = 1, .seq = 5}, .services = 0x2d};
-static const struct cn_announce announce = {
-	.version = 1, .features = UINT64_C(0x8000000000000003), .window = 400, .rx_frames = 180};
+static const struct cn_announce announce = {.version = 2,
+	.release = 0x10203,
+	.oldest = 0x900,
+	.features = UINT64_C(0x8000000000000003),
+	.window = 400,
+	.rx_frames = 180};
 
 static void put32(uint32_t off, uint32_t v)
 {
@@ -118,12 +122,17 @@ static void sync_wire_announce_encode__fields__decode_again(void **state)
 	(void)state;
 	assert_int_equal(cn_sync_wire_announce_encode(&announce, bytes, sizeof bytes),
 		CN_SYNC_WIRE_ANNOUNCE_LEN);
-	assert_memory_equal(bytes, "\0\0\x28\0\0\0\0\0\x28\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0", 24);
-	assert_int_equal(cn_sync_wire_announce_decode(bytes, 40, false, &m), CN_OK);
-	assert_int_equal(m.version, 1);
+	assert_memory_equal(bytes, "\0\0\x28\0\0\0\0\0\x30\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0", 24);
+	assert_int_equal(cn_sync_wire_announce_decode(bytes, 48, false, &m), CN_OK);
+	assert_int_equal(m.version, 2);
 	assert_true(m.features == announce.features);
 	assert_int_equal(m.window, 400);
 	assert_int_equal(m.rx_frames, 180);
+	assert_true(m.release == 0x10203 && m.oldest == 0x900);
+	put32(8, 40);
+	put32(16, 1); /* version 1 ends before them */
+	assert_int_equal(cn_sync_wire_announce_decode(bytes, 40, false, &m), CN_OK);
+	assert_true(m.release == 0 && m.oldest == 0);
 }
 
 static void sync_wire_announce_decode__fields_and_lengths__verdicts(void **state)
@@ -134,13 +143,13 @@ static void sync_wire_announce_decode__fields_and_lengths__verdicts(void **state
 	} row[] = {
 		{16, 1, 40, CN_OK},
 		{16, 0, 40, CN_DROP_BODY}, /* version */
-		{32, 0, 40, CN_DROP_BODY}, /* window */
-		{36, 0, 40, CN_DROP_BODY}, /* capacity */
+		{32, 0, 48, CN_DROP_BODY}, /* window */
+		{36, 0, 48, CN_DROP_BODY}, /* capacity */
 		{16, 1, 39, CN_DROP_BODY},
 		{16, 1, 16, CN_DROP_BODY},
 		{16, 1, 48, CN_DROP_BODY},
-		{16, 2, 48, CN_OK}, /* a later version with more behind */
-		{16, 2, 32, CN_DROP_BODY},
+		{16, 3, 56, CN_OK}, /* a later version with more behind */
+		{16, 2, 40, CN_DROP_BODY},
 		{0, 0x00280001, 40, CN_DROP_SERVICE},
 		{0, 0x00020000, 40, CN_DROP_SERVICE},
 	};

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The members' releases; see releases.h. */
+#include "controlplane/host/releases.h"
+
+#include "dataplane/sync/sync.h"
+#include "rings/base/release.h"
+
+enum age {
+	AGE_ACCEPTED,
+	AGE_OPEN, /**< its heartbeats have yet to tell */
+	AGE_TOO_OLD
+};
+
+void cn_releases_ring(struct cn_releases *r, uint64_t ring_seq, const uint32_t *ids, uint32_t n)
+{
+	r->ring_seq = ring_seq;
+	r->n = n;
+	for (uint32_t i = 0; i < n; i++) {
+		r->member[i] = (struct cn_releases_member){.id = ids[i]};
+	}
+}
+
+void cn_releases_announced(struct cn_releases *r, uint32_t node, const struct cn_announce *a)
+{
+	for (struct cn_releases_member *m = r->member; m < r->member + r->n; m++) {
+		if (m->id == node) {
+			m->features = a->features;
+			m->release = (struct cn_status_release){
+				.kind = a->release != 0 ? CN_STATUS_RELEASE_NAMED
+							: CN_STATUS_RELEASE_UNNAMED,
+				.number = a->release,
+				.oldest = a->oldest};
+		}
+	}
+}
+
+/** @return true if the ring stands, and all announcements have come. */
+static bool is_synchronised(const struct cn_releases *r, const struct cn_status *s)
+{
+	return s->ring_seq == r->ring_seq && s->state == CN_STATE_OPERATIONAL &&
+	       s->window_size != 0;
+}
+
+/** A heartbeat may be that of the member's previous daemon, from before its upgrade. So only one
+ * from this ring gets a member killed. */
+static enum age age_by_heartbeat(
+	const struct cn_releases *r, const struct cn_snapshot *snap, uint32_t id)
+{
+	const uint32_t idx = cn_snapshot_index(snap, id);
+	const struct cn_snapshot_node *node = snap->node + idx;
+
+	if (idx == snap->n || node->state == CN_NODE_CLASSIC || node->head.grants_patience) {
+		return AGE_ACCEPTED;
+	}
+	if (node->state != CN_NODE_HEARD ||
+		(r->is_established && node->head.ring.seq != r->ring_seq)) {
+		return AGE_OPEN;
+	}
+	return AGE_TOO_OLD;
+}
+
+static enum age age_of(const struct cn_releases *r, const struct cn_snapshot *snap,
+	const struct cn_releases_member *m)
+{
+	if (m->release.kind == CN_STATUS_RELEASE_NAMED) {
+		return m->release.number < CN_RELEASE_OLDEST ? AGE_TOO_OLD : AGE_ACCEPTED;
+	}
+	if (m->release.kind != CN_STATUS_RELEASE_UNNAMED) {
+		return AGE_ACCEPTED;
+	}
+	if ((m->features & CN_SYNC_FEATURES_ALWAYS) != CN_SYNC_FEATURES_ALWAYS) {
+		return AGE_TOO_OLD;
+	}
+	return age_by_heartbeat(r, snap, m->id);
+}
+
+/** Only one member kills. A second message would wait for the next ring, and could end the node's
+ * next daemon there. */
+static bool is_killer(const struct cn_releases *r, uint32_t me)
+{
+	const struct cn_releases_member *m = r->member;
+
+	while (m->id != me && (m->release.kind != CN_STATUS_RELEASE_NAMED ||
+				      m->release.number < CN_RELEASE_OLDEST)) {
+		m++;
+	}
+	return m->id == me;
+}
+
+/** Without a quorum provider, most of the configured nodes stand for the cluster. */
+static bool is_the_cluster(const struct cn_releases *r, const struct cn_status *s)
+{
+	return r->n > 1 &&
+	       (s->quorum == CN_STATUS_QUORUM_UNCOUNTED ? 2 * r->n > s->n_nodes
+							: s->quorum == CN_STATUS_QUORUM_YES);
+}
+
+enum cn_releases_action cn_releases_check(struct cn_releases *r, const struct cn_snapshot *snap,
+	const struct cn_status *s, uint32_t *ret_node)
+{
+	bool all_accepted = true;
+
+	if (r->is_established && !is_synchronised(r, s)) {
+		return CN_RELEASES_NONE;
+	}
+	for (struct cn_releases_member *m = r->member; m < r->member + r->n; m++) {
+		const enum age age = age_of(r, snap, m);
+
+		if (age == AGE_TOO_OLD) {
+			m->release.kind = CN_STATUS_RELEASE_TOO_OLD;
+			*ret_node = m->id;
+			if (!r->is_established) {
+				return CN_RELEASES_EXIT;
+			}
+			return is_killer(r, s->node_id) ? CN_RELEASES_KILL : CN_RELEASES_WAIT;
+		}
+		all_accepted &= age == AGE_ACCEPTED && m->release.kind != CN_STATUS_RELEASE_TOO_OLD;
+	}
+	r->is_established |= all_accepted && is_synchronised(r, s) && is_the_cluster(r, s);
+	return CN_RELEASES_NONE;
+}
+
+void cn_releases_collect(const struct cn_releases *r, struct cn_status *s)
+{
+	for (uint32_t i = 0; i < r->n && s->ring_seq == r->ring_seq; i++) {
+		s->release[i] = r->member[i].release;
+		if (s->release[i].kind == CN_STATUS_RELEASE_UNKNOWN && s->window_size != 0) {
+			s->release[i].kind = CN_STATUS_RELEASE_COROSYNC;
+		}
+	}
+}

@@ -504,9 +504,9 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 
 /**
  * A restarted daemon holds no lease from the ring of its predecessor, and its ring's number does
- * not show that: without its ring id file it numbers from the start. If we refused it a lease, it
- * would report our path as expired, and never merge. One that reports quorum is not taken for
- * restarted, because we may have had a ring with it before we heard its first heartbeat.
+ * not show that: without its ring id file it numbers from the start. If we took it for left behind,
+ * it would escape its hold-down like a node that was paused. One that reports quorum is not taken
+ * for restarted, because we may have had a ring with it before we heard its first heartbeat.
  */
 static bool has_restarted(const struct cn_detector_node *node)
 {

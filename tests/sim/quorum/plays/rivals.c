@@ -114,18 +114,27 @@ static void play_rival_dies(struct cn_untidy *u)
 	expect_quorum(u, all_nodes(u) & ~(1u << winner));
 }
 
-/** Node 2 goes on announcing its quorum while its control thread hangs. */
+/** Node 2 forms the later ring while the link is cut. When that returns, its control thread hangs,
+ * and it goes on announcing its quorum. */
 static void play_hung_rival(struct cn_untidy *u)
 {
+	cn_ns token = u->sim->opt.silence;
+
 	u->keepers = 1u << NODE_1;
-	cn_untidy_hang(u, NODE_2, 4 * u->sim->opt.silence + CN_SEC(3));
+	cut(u, NODE_1, NODE_2, 4 * token + CN_SEC(5));
+	pass(u, 2 * token);
+	end_ring(u, NODE_2, CN_DOWN_TOKEN_LOSS);
+	pass(u, token / 2);
+	cn_untidy_hang(u, NODE_2, 3 * token + CN_SEC(5));
 }
 
-/** Node 3 thaws outvoted and deaf, and goes on announcing its old quorum. */
+/** Node 3 cannot yield, as if its file lacked the option. It thaws outvoted and deaf, and goes on
+ * announcing its old quorum. */
 static void play_thawed_rival(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
 
+	detector(u, NODE_3)->rule.may_split = false;
 	u->keepers = 1u << NODE_1 | 1u << NODE_2;
 	u->node[NODE_3].thawed_alone = true;
 	cn_untidy_freeze(u, NODE_3, 2 * token);

@@ -248,7 +248,7 @@ struct cn_phrase cn_status_text_release(const struct cn_status_release *r)
 {
 	static const char *const kinds[CN_STATUS_RELEASE_N] = {[CN_STATUS_RELEASE_UNKNOWN] = "",
 		[CN_STATUS_RELEASE_COROSYNC] = "Corosync",
-		[CN_STATUS_RELEASE_UNNAMED] = "Coronet " CN_RELEASE_LAST_UNNAMED " or earlier",
+		[CN_STATUS_RELEASE_UNNAMED] = ("Coronet " CN_RELEASE_LAST_UNNAMED " or earlier"),
 		[CN_STATUS_RELEASE_NAMED] = "Coronet",
 		[CN_STATUS_RELEASE_TOO_OLD] = "Coronet, too old"};
 	struct cn_phrase p = {0};

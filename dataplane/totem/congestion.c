@@ -10,14 +10,14 @@
 #define VISITS_MIN 3u
 /** The smallest visit of all, and half of the smallest window of a hot ring [frames]. */
 #define VISIT_MIN 4u
+/** Corosync's visit on Ethernet. A buffer that holds it may not hold as many jumbo frames. */
+#define VISIT_BYTES (CN_CONGESTION_VISIT * 1500u)
 /** Heartbeats wait in the same queue. Behind a longer one they would count as lost. */
 #define QUEUE_MOST CN_MS(400)
 /** With shorter hops, a trial ends any overflow within a fraction of a second. */
-#define HOP_SLOW CN_US(250)
-/** With slow hops, a lost frame is requested after so many visits. */
-#define MISS_COUNT_SLOW 2u
-/** The wake-up time that a sleeping member adds to a hop. */
-#define HOP_NOISE CN_US(250)
+#define HOP_SLOW        CN_US(250)
+#define HOP_NOISE       CN_US(250) /**< the wake-up time that a sleeping member adds to a hop */
+#define MISS_COUNT_SLOW 2u         /**< with slow hops, visits until a lost frame is requested */
 /** A drain idles the path for a few base round trips, and so comes once in this many of them. */
 #define DRAIN_PERIOD 256u
 /** Round trips of a drain. The first rotation still meets the frames of the one before. */
@@ -29,8 +29,7 @@
 #define REPAIR_ROTATIONS 3u
 /** A slow rotation's window may grow to so many frames before the path has carried half of them. */
 #define WINDOW_UNPROVEN 128u
-/** A round goes to the members and back. */
-#define ROUND_HOPS 2u
+#define ROUND_HOPS      2u /**< a round goes to the members and back */
 
 /** One round trip. */
 struct sample {
@@ -83,9 +82,12 @@ static void apply(struct cn_totem *t)
 	const uint32_t ceiling = t->ring->limits.window_size;
 	const uint32_t window = CN_MIN(CN_MIN(c->delay_window, c->loss.window), ceiling);
 	const bool announces = c->loss.window < ceiling && t->ring->cbl > CN_CONGESTION_VISIT;
-	const uint32_t word = announces ? c->loss.window << CN_ANNOUNCED_WINDOW_SHIFT : 0;
+	const uint32_t word = (uint32_t)CN_MIN(c->base_hop / CN_ANNOUNCED_NS, CN_ANNOUNCED_HOP) |
+			      (announces ? c->loss.window << CN_ANNOUNCED_WINDOW_SHIFT : 0);
 
 	memcpy(t->head + offsetof(struct cn_wire_layout_mcast, node_id), &word, sizeof word);
+	c->loss.least =
+		CN_MAX(CN_MIN(VISIT_BYTES / t->conf.mcast_max, CN_CONGESTION_VISIT), VISIT_MIN);
 	c->window = c->drain_rounds != 0 ? 1 : window;
 	/* One half keeps the path busy while the other is acknowledged. */
 	c->burst = window < ceiling ? (window + 1) / 2 : ceiling;
@@ -200,8 +202,7 @@ static void update_windows(struct cn_totem *t, const struct sample *s)
 
 /* The round trips from one drain to the next: a power of two, so that members with different
  * periods still drain in the same rotations. Round trips far above the base make a drain cheap, and
- * may mean that the base is out of date. A window that is fully open has nothing to gain from one.
- */
+ * may mean that the base is out of date. A window that is fully open gains nothing from one. */
 static uint32_t drain_period(const struct cn_congestion *c, uint32_t hops)
 {
 	const bool is_open = CN_MIN(c->delay_window, c->loss.window) == c->loss.ceiling;
@@ -329,7 +330,6 @@ uint32_t cn_congestion_visit(
 {
 	struct cn_congestion *c = &t->congestion;
 	const struct cn_ring *r = t->ring;
-	uint32_t loss_window;
 
 	if (!is_on(t)) {
 		return allowed;
@@ -340,10 +340,10 @@ uint32_t cn_congestion_visit(
 	} else {
 		c->last_flight = 0;
 	}
-	loss_window = CN_MIN(c->loss.window, c->visit_window);
-	c->visit_window = UINT32_MAX;
 	c->duplicates = 0;
 	allowed = c->rotation_drains ? CN_MIN(allowed, 1u) : allowed;
-	allowed = CN_MIN(allowed, visit_of(r, tok, loss_window, CN_CONGESTION_VISIT));
+	c->visit_window = CN_MIN(c->visit_window, c->loss.window);
+	allowed = CN_MIN(allowed, visit_of(r, tok, c->visit_window, c->loss.least));
+	c->visit_window = UINT32_MAX;
 	return CN_MIN(allowed, visit_of(r, tok, c->delay_window, visit_floor(t)));
 }

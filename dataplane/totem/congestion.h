@@ -26,8 +26,13 @@
 #include "dataplane/totem/congestion_loss.h"
 #include "dataplane/totem/totem.h"
 
-/** From this bit on, a rotating token's frame has in `node_id` the window that loss allows its
- * sender, or 0. All obey the smallest, or the others' overflow would spoil one member's trial. */
+/** Corosync's frames for a visit. Another flow's queue takes no window lower. */
+#define CN_CONGESTION_VISIT 17u
+
+/** A rotating token's frame announces in `node_id` its sender's `base_hop`, and above that the
+ * window that loss allows it, or 0. */
+#define CN_ANNOUNCED_NS           256u
+#define CN_ANNOUNCED_HOP          0x7ffffu
 #define CN_ANNOUNCED_WINDOW_SHIFT 20u
 
 /** Lives as long as a ring. */
@@ -74,11 +79,13 @@ void cn_congestion_round(struct cn_totem *t, uint32_t flight, cn_ns rtt, bool ti
 /** @return the visits at which a frame is missing before it is requested. @role owner of t */
 uint32_t cn_congestion_miss_count(const struct cn_totem *t);
 
-/** A new frame of a rotating token has come with this `node_id`. @role owner of c */
+/** Takes a frame's announcement. A member with an outdated, lower base would starve beside the
+ * sender, and one with a larger window would spoil the sender's trial. @role owner of c */
 static inline void cn_congestion_hear(struct cn_congestion *c, uint32_t word)
 {
 	const uint32_t window = word >> CN_ANNOUNCED_WINDOW_SHIFT;
 
+	c->base_hop = CN_MAX(c->base_hop, (cn_ns)(word & CN_ANNOUNCED_HOP) * CN_ANNOUNCED_NS);
 	c->visit_window = window != 0 ? CN_MIN(c->visit_window, window) : c->visit_window;
 }
 
@@ -90,13 +97,11 @@ static inline void cn_congestion_sent(struct cn_congestion *c, uint32_t fresh, u
 }
 
 /**
- * A rotating token has come, and the ring's `cbl` is up to date.
+ * A rotating token has come; its fcc and the ring's `cbl` are up to date. @role owner of t
  *
- * @param tok      with its fcc repaired
  * @param rotation how long it was away; 0: not timed
  * @param allowed  frames that flow control allows, retransmissions included
  * @return how many of those this visit may send; 0 only if none is allowed
- * @role owner of t
  */
 uint32_t cn_congestion_visit(
 	struct cn_totem *t, const struct cn_token *tok, cn_ns rotation, uint32_t allowed);

@@ -42,8 +42,7 @@ void cn_congestion_loss_init(struct cn_congestion_loss *l, uint32_t ceiling, uin
 static void begin_period(struct cn_congestion_loss *l, uint32_t from)
 {
 	l->from = from;
-	l->retransmits = 0;
-	l->peak = 0;
+	l->retransmits = l->peak = 0;
 }
 
 static void grow(struct cn_congestion_loss *l, uint32_t share)
@@ -99,7 +98,7 @@ bool cn_congestion_loss_update(
 {
 	const bool is_holding = l->state == CN_LOSS_HOLDING;
 	const bool seeks_cause = is_holding || l->state == CN_LOSS_TRIAL;
-	const uint32_t floor = CN_MAX(l->state == CN_LOSS_DEEP ? pipe : 0, CN_CONGESTION_VISIT);
+	const uint32_t floor = CN_MAX(l->state == CN_LOSS_DEEP ? pipe : 0, l->least);
 	const uint32_t frames = stable - l->from;
 	/* The holding may be an overflow, so it is short, and its share varies more by chance. */
 	const uint32_t trips = is_holding ? PERIOD_TRIPS / 4 : PERIOD_TRIPS;

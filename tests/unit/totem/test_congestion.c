@@ -79,6 +79,7 @@ static void congestion__loss_at_the_pipe__its_cause_decides_the_window(void **st
 		uint32_t seq = 0;
 
 		cn_congestion_loss_init(&l, 512, seq);
+		l.least = CN_CONGESTION_VISIT;
 		until_next_state(&l, &seq, 20);
 		assert_int_equal(l.state, CN_LOSS_HOLDING);
 		until_next_state(&l, &seq, cases[i].holding_every);
@@ -209,10 +210,51 @@ static void congestion__a_member_announces_a_window__it_limits_one_visit(void **
 	cn_congestion_hear(&t->congestion, 30u << CN_ANNOUNCED_WINDOW_SHIFT);
 	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 30);
 	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 100);
-	/* Release 0.9.0 announces less than Corosync's visit, and sets the lower bits. */
-	cn_congestion_hear(&t->congestion, (5u << CN_ANNOUNCED_WINDOW_SHIFT) - 1);
+	/* A member with jumbo frames announces less than Corosync's visit. */
+	cn_congestion_hear(&t->congestion, 4u << CN_ANNOUNCED_WINDOW_SHIFT);
 	t->ring->cbl = 1000;
 	assert_int_equal(cn_congestion_visit(t, &(struct cn_token){0}, 0, 100), 17);
+}
+
+/** @return the window of a holder that loses all of a round that exceeds `buffer` [bytes] */
+static uint32_t window_behind(uint32_t frame_len, uint32_t buffer)
+{
+	struct cn_totem *t;
+
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	t->conf.mcast_max = frame_len;
+	for (uint32_t i = 0; i < 400; i++) {
+		const uint32_t flight = (uint32_t)stats(HOLDER)->congestion_window;
+
+		t->ring->stable = t->ring->high_seq += flight;
+		t->congestion.loss.retransmits += flight - CN_MIN(flight, buffer / frame_len);
+		cn_congestion_round(t, flight, CN_MS(1), false);
+	}
+	return t->congestion.loss.window;
+}
+
+static void congestion__jumbo_frames_overflow_a_buffer__the_window_fits_it(void **state)
+{
+	(void)state;
+	assert_in_range(window_behind(8972, 65536), 4, 8);
+}
+
+static void congestion__a_sender_announces_a_longer_base__the_others_take_it(void **state)
+{
+	struct cn_totem *t, *other;
+	uint32_t word;
+
+	(void)state;
+	open_announcing(CN_FEATURE_CONGESTION);
+	t = node(HOLDER)->t;
+	other = node(HOLDER + 1)->t;
+	cn_congestion_round(other, 1, CN_US(100), false);
+	cn_congestion_round(t, 1, CN_MS(80), false);
+	cn_congestion_round(t, 1, CN_MS(80), false);
+	memcpy(&word, t->head + offsetof(struct cn_wire_layout_mcast, node_id), sizeof word);
+	cn_congestion_hear(&other->congestion, word);
+	assert_in_range(other->congestion.base_hop, CN_MS(39), CN_MS(41));
 }
 
 /* With the name of a mutant and of a test, it runs that test with that fault. */
@@ -228,6 +270,8 @@ int main(int argc, char **argv)
 		TEST(congestion__a_round_times_out__the_next_has_its_full_rate),
 		TEST(congestion__a_visit_takes_seconds__the_window_falls_below_corosyncs),
 		TEST(congestion__a_member_announces_a_window__it_limits_one_visit),
+		TEST(congestion__jumbo_frames_overflow_a_buffer__the_window_fits_it),
+		TEST(congestion__a_sender_announces_a_longer_base__the_others_take_it),
 		TEST(congestion__the_token_is_full_of_requests__a_visit_is_short),
 		TEST(congestion__a_member_stalls_as_floods_start__the_growth_stays_bounded),
 	};

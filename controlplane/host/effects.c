@@ -59,10 +59,11 @@ static struct cn_frame *op_frame_alloc(void *env, uint32_t len)
 	struct cn_effects_host *h = env;
 	struct cn_frame *f = cn_pool_alloc(h->conf.pool, len, CN_POOL_RESERVE);
 
-	if (f != NULL) {
-		f->refs = 1;
+	if (f == NULL) {
+		return NULL;
 	}
-	return f;
+	f->refs = 1;
+	return cn_pool_spill(h->conf.pool, f);
 }
 
 static void tell_no_memory(struct cn_effects_host *h, size_t bytes)

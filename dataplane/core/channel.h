@@ -146,7 +146,7 @@ struct cn_peer_list {
 /** Sizes; every pool's frames fit into the rings, so that a PUT never fails. */
 struct cn_channel_conf {
 	uint32_t size;     /**< sizeof this struct */
-	uint32_t n_frames; /**< frames of both pools together */
+	uint32_t n_frames; /**< frames of both pools together, with those on the heap */
 	uint32_t n_other;  /**< further commands and events that may be under way */
 	bool wakeups; /**< make eventfds, so that either side can sleep; the simulator says no */
 };

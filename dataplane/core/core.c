@@ -106,7 +106,7 @@ static CN_NOINLINE void take_unordered(struct cn_core *c, struct cn_frame *f)
 	} else if (kind == CN_CLASS_PROGRESS) {
 		cn_core_progress_receive(c, f);
 	} else if (type_of(f) == CN_WIRE_MCAST || cn_detect_receive(c, f)) {
-		take_frame(c, f);
+		take_frame(c, cn_pool_spill(c->conf.pool, f));
 		return;
 	}
 	frame_put(c, f);
@@ -127,7 +127,7 @@ static uint32_t receive(struct cn_core *c)
 			if (CN_UNLIKELY(c->now >= c->stages.receive.due)) {
 				cn_stages_received(c);
 			}
-			take_frame(c, f);
+			take_frame(c, cn_pool_spill(c->conf.pool, f));
 		} else {
 			take_unordered(c, f);
 		}

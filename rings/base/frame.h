@@ -17,6 +17,7 @@
 
 #include "rings/base/assert.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -53,6 +54,14 @@ struct cn_frame {
 
 /** The frame has been on a wire: received or sent. Set by transports that have several links. */
 #define CN_FRAME_WIRED 0x1u
+/** The piece lies on the heap, where no device can reach it (cn_pool_spill()). */
+#define CN_FRAME_SPILLED 0x2u
+
+/** Whether a piece is a buffer of the data plane's pool, which a device can send without a copy. */
+static inline bool cn_frame_is_for_device(const struct cn_frame *f)
+{
+	return f->home == CN_PLANE_DATA && (f->flags & CN_FRAME_SPILLED) == 0;
+}
 
 /** Bytes of the whole message. */
 static inline uint32_t cn_frame_len(const struct cn_frame *f)

@@ -1,13 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The frame pool; see pool.h: chains, classes and counts. Where the memory of a frame comes from is
- * pool_store.h's. May not block or make a system call.
+ * pool_store.h's. Only the functions for spilled frames may block or make a system call.
  */
 #include "rings/ring/pool.h"
 
 #include "rings/ring/pool_store.h"
 
+#include <stdlib.h>
+
 #define POOL_N_MAX (1u << 24)
+
+/** A chain on the heap: its pieces, and behind them their bytes. */
+struct cn_pool_spilled {
+	LIST_ENTRY(cn_pool_spilled) link;
+	struct cn_frame piece[];
+};
 
 static bool give_chain(struct cn_pool *p, struct cn_frame *f);
 
@@ -38,6 +46,15 @@ struct cn_pool *cn_pool_init(void *mem, const struct cn_pool_conf *conf)
 	return p;
 }
 
+static CN_NOINLINE void free_spilled(struct cn_pool *p, struct cn_frame *f)
+{
+	struct cn_pool_spilled *s = (void *)((char *)f - offsetof(struct cn_pool_spilled, piece));
+
+	LIST_REMOVE(s, link);
+	p->n_spilled--;
+	free(s);
+}
+
 uint32_t cn_pool_fini(struct cn_pool *p)
 {
 	uint32_t n_out;
@@ -45,7 +62,10 @@ uint32_t cn_pool_fini(struct cn_pool *p)
 	if (p == NULL) {
 		return 0;
 	}
-	n_out = p->n_used;
+	n_out = p->n_used + p->n_spilled;
+	while (!LIST_EMPTY(&p->spilled)) {
+		free_spilled(p, LIST_FIRST(&p->spilled)->piece);
+	}
 	if (p->conf.source == NULL) {
 		cn_pool_store_fini(p);
 	}
@@ -128,16 +148,57 @@ bool cn_pool_adopt(struct cn_pool *p, const struct cn_frame *f, enum cn_pool_cla
 	return true;
 }
 
+static CN_NOINLINE struct cn_frame *spill(struct cn_pool *p, struct cn_frame *f)
+{
+	const uint32_t size = p->conf.elem_size;
+	const uint32_t n = f->total <= size ? 1 : (f->total - 1) / size + 1;
+	struct cn_pool_spilled *s = malloc(sizeof *s + n * sizeof s->piece[0] + f->total);
+
+	if (s == NULL) {
+		return f;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		uint8_t *buf = (uint8_t *)&s->piece[n] + (size_t)i * size;
+		const uint32_t len = CN_MIN(f->total - i * size, size);
+
+		cn_frame_copy(f, i * size, buf, len);
+		s->piece[i] = (struct cn_frame){.data = buf,
+			.len = len,
+			.total = i == 0 ? f->total : 0,
+			.next = i + 1 < n ? &s->piece[i + 1] : NULL,
+			.cap = len,
+			.home = f->home,
+			.link = f->link,
+			.flags = f->flags | CN_FRAME_SPILLED,
+			.refs = f->refs,
+			.buf = buf};
+	}
+	LIST_INSERT_HEAD(&p->spilled, s, link);
+	p->n_spilled++;
+	cn_pool_put(p, f);
+	return s->piece;
+}
+
+struct cn_frame *cn_pool_spill(struct cn_pool *p, struct cn_frame *f)
+{
+	return CN_LIKELY(p->n_used <= p->conf.n / 2) || p->n_spilled == p->conf.n ? f : spill(p, f);
+}
+
 void cn_pool_put(struct cn_pool *p, struct cn_frame *f)
 {
-	cn_assert(give_chain(p, f));
+	if (CN_UNLIKELY(f != NULL && (f->flags & CN_FRAME_SPILLED) != 0)) {
+		cn_assert(f->home == p->conf.home);
+		free_spilled(p, f);
+	} else {
+		cn_assert(give_chain(p, f));
+	}
 }
 
 void cn_pool_stats(const struct cn_pool *p, struct cn_pool_stats *ret)
 {
 	*ret = (struct cn_pool_stats){
 		.n_free = p->conf.n - p->n_used,
-		.n_used = p->n_used,
+		.n_used = p->n_used + p->n_spilled,
 		.n_peak = p->n_peak,
 		.n_failed = {p->n_failed[CN_POOL_NORMAL], p->n_failed[CN_POOL_RESERVE]},
 	};

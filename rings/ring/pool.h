@@ -53,7 +53,7 @@ struct cn_pool_conf {
 /** Counts of a pool. */
 struct cn_pool_stats {
 	uint32_t n_free;                    /**< frames in the pool, the reserve included */
-	uint32_t n_used;                    /**< frames out */
+	uint32_t n_used;                    /**< frames out, those on the heap too */
 	uint32_t n_peak;                    /**< most frames that were ever out */
 	uint64_t n_failed[CN_POOL_CLASS_N]; /**< allocations refused, by class */
 };
@@ -114,6 +114,19 @@ CN_MUST_CHECK struct cn_frame *cn_pool_alloc(
  */
 CN_MUST_CHECK bool cn_pool_adopt(
 	struct cn_pool *p, const struct cn_frame *f, enum cn_pool_class cls);
+
+/**
+ * Moves a frame that a window will keep to the heap, if more than half of the pool is in use. A
+ * pool is sized by frames, but a member with a larger MTU sends chains. Those would use it up, and
+ * then the retransmission that the window waits for could not be received.
+ *
+ * A pool has at most `n` such frames, so twice as many can be out in all.
+ *
+ * @param f [1 chain, of this pool] that nothing else refers to
+ * @return `f`, or its copy; `f` is then back in the pool
+ * @role any (the owner)
+ */
+CN_MUST_CHECK struct cn_frame *cn_pool_spill(struct cn_pool *p, struct cn_frame *f);
 
 /**
  * Takes a frame back, with all pieces of its chain.

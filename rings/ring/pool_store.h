@@ -8,8 +8,12 @@
 
 #include "rings/ring/pool.h"
 
+#include <sys/queue.h>
+
 /** `len` of a frame that is in the pool; no piece is that long. */
 #define CN_POOL_STORE_FREE UINT32_MAX
+
+struct cn_pool_spilled;
 
 /** A pool; the store's part follows it in memory. */
 struct cn_pool {
@@ -17,6 +21,8 @@ struct cn_pool {
 	uint32_t n_used;
 	uint32_t n_peak;
 	uint64_t n_failed[CN_POOL_CLASS_N];
+	uint32_t n_spilled;
+	LIST_HEAD(, cn_pool_spilled) spilled;
 	uint32_t n_fresh;           /**< frames [0, n_fresh) were used at least once */
 	uint32_t n_listed;          /**< frames in the free list */
 	struct cn_frame *free_list; /**< last put, first taken; linked by next */

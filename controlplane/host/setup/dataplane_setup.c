@@ -464,7 +464,7 @@ static int open_core(struct cn_planes *p)
 static int open_channel(struct cn_planes *p, uint32_t n_clients)
 {
 	struct cn_channel_conf lc = {.size = sizeof lc,
-		.n_frames = p->n_frames_data + p->n_frames_control,
+		.n_frames = 2 * (p->n_frames_data + p->n_frames_control),
 		.n_other = 4 * n_clients,
 		.wakeups = true};
 

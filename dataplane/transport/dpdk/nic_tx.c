@@ -104,7 +104,7 @@ static struct rte_mbuf *in_place(struct cn_frame *f, const struct cn_netflow *fl
 {
 	struct rte_mbuf *m;
 
-	if (f->home != CN_PLANE_DATA || f->next != NULL || f->data != f->buf) {
+	if (!cn_frame_is_for_device(f) || f->next != NULL || f->data != f->buf) {
 		return NULL;
 	}
 	m = cn_dpdk_mbuf(f);
@@ -134,7 +134,7 @@ static CN_NOINLINE struct rte_mbuf *build(
 	bool chain = can_chain(p, f, flow);
 	/* By reference: only what lies in mbufs. */
 	bool reference =
-		!is_small(f) && chain && f->home == CN_PLANE_DATA && !is_queued_in_place(f);
+		!is_small(f) && chain && cn_frame_is_for_device(f) && !is_queued_in_place(f);
 	/* af_xdp would copy a packet of another pool once more. */
 	struct rte_mbuf *m = rte_pktmbuf_alloc(
 		reference || (is_small(f) && !p->is_xdp) ? p->mem->headers : p->mem->frames);

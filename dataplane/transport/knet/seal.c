@@ -99,7 +99,7 @@ static bool can_wrap(const struct cn_knet *k, const struct cn_knet_draft *d)
 	const struct cn_frame *f = d->frame;
 
 	return k->driver.headroom >= CN_KNET_DATA_LEN && d->data.to_all &&
-	       f->home == CN_PLANE_DATA && f->data == f->buf && f->len == d->data.len &&
+	       cn_frame_is_for_device(f) && f->data == f->buf && f->len == d->data.len &&
 	       d->data.n_fragments == 1 && f->len + CN_KNET_TRAILER <= f->cap;
 }
 

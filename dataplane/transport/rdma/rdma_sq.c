@@ -116,7 +116,7 @@ struct ibv_send_wr *cn_rdma_sq_add(
 	uint32_t i;
 
 	cn_dassert(cn_rdma_sq_room(q) != 0);
-	if (!is_inline && piece->home == CN_PLANE_DATA) {
+	if (!is_inline && cn_frame_is_for_device(piece)) {
 		b = cn_rdma_mem_of(piece);
 		cn_rdma_mem_hold(b);
 	} else if (!is_inline) {

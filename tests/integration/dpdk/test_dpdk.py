@@ -15,7 +15,7 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from dpdk_ring import GROUP, MULTICAST, counter, has_dpdk, ring
-from udp_forms import busy_alone
+from udp_forms import busy_alone, longer_frames
 
 
 def interrupts(args):
@@ -303,6 +303,7 @@ def main():
         ("asleep when idle", ring("udpu", 4, False, idle="block")),
         ("asleep on interrupts", interrupts),
         ("full frames in two fragments", ring("udpu", 4, True, netmtu=1600)),
+        ("beside a kernel node with longer frames", longer_frames(netns.CoronetDpdk)),
         ("tagged, VLAN 12", ring("udpu", 4, False, port={"vlan": 12, "queues": 2})),
         ("jumbo frames", ring("udpu", 4, False, mtu=9000, netmtu=8900, memory=256, port={
             # A ring's frame must fit into a buffer; a block holds whole frames and whole pages.

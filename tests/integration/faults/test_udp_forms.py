@@ -6,7 +6,7 @@ frames; each under load, through a partition and the death of a node."""
 import harness  # noqa: F401
 import netns
 import vsrun
-from udp_forms import busy_alone, form, replugged
+from udp_forms import busy_alone, form, longer_frames, replugged
 
 
 class Limited(netns.Coronet):
@@ -54,6 +54,7 @@ def main():
         ("udp multicast, IPv4, an interface made anew", replugged(4)),
         ("udp multicast, IPv6, an interface made anew", replugged(6)),
         ("udp multicast, a busy node alone", busy_alone()),
+        ("udpu, a member with longer frames", longer_frames()),
         ("udp multicast, jumbo frames", form("udp", 4, mtu=9000, netmtu=8800))]
     if args.full or args.only:
         named.append(("udpu, jumbo frames", form("udpu", 4, mtu=9000, netmtu=8800)))

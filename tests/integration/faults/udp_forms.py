@@ -45,6 +45,41 @@ def form(transport, family, mtu=1500, netmtu=None):
     return part
 
 
+class LongFrames(netns.Coronet):
+    """Its frames take six buffers of a node with the default netmtu."""
+
+    def conf(self, node, text):
+        return super().conf(node, text).replace("totem {\n", "totem {\n\tnetmtu: 11800\n", 1)
+
+
+def longer_frames(short=netns.Coronet):
+    """Node 1 floods with longer frames than the buffers of the others, which lose some, and then
+    it dies. They never run out of buffers. short: the class of node 2's daemon."""
+    def part(args):
+        kinds = {i: k.of_build(args.build)
+                 for i, k in {1: LongFrames, 2: short, 3: netns.Coronet}.items()}
+        totem = {"window_frames": 1024, "congestion_control": "no", "miss_count_const": 20}
+        with vsrun.Run(args.build, 3, totem, quick=True, seed=args.seed, kind=kinds) as run:
+            run.up()
+            run.client(1, "--min", 60000, "--max", 70000, "--rate", 0)
+            for i in (2, 3):
+                run.client(i, "--rate", 20)
+            run.joined()
+            run.cluster.loss(1, 2, 3)
+            run.clients_have(1500, 60)
+            run.kill(1)
+            run.wait()
+            run.cluster.loss(0)
+            for i in (2, 3):
+                figures = run.fresh_figures(i)
+                expect(figures["transport.rx_drop_nobuf"] == 0, f"node {i} has lacked buffers")
+            run.finish()
+            text = run.verdict(least=1500)
+            run.stop()
+            return text
+    return part
+
+
 def busy_alone(lone=netns.Coronet):
     """Node 1 is alone on a multicast group, and its client sends as fast as it can. It keeps its
     frames off the network until node 2 joins. lone: the class of its daemon."""

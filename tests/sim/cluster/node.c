@@ -532,7 +532,7 @@ static void open_daemon(struct cn_node *n)
 		.check_ns = n->sim->opt.token};
 	struct cn_effects_conf effects = {.size = sizeof effects};
 	struct cn_channel_conf channel = {.size = sizeof channel,
-		.n_frames = 2 * (2 * n->sim->opt.window_frames + SLACK + RESERVE),
+		.n_frames = 4 * (2 * n->sim->opt.window_frames + SLACK + RESERVE),
 		.n_other = N_OTHER};
 	struct cn_peer peers[CN_NODES_MAX] = {0};
 	int rc;

@@ -149,6 +149,34 @@ static void alloc__longest_message__refused_not_wrapped(void **state)
 	assert_null(cn_pool_alloc(pool, CN_FRAME_MAX, CN_POOL_NORMAL));
 }
 
+static void spill__over_half_in_use__the_frame_moves_to_the_heap(void **state)
+{
+	(void)state;
+	struct cn_frame *kept[N + 2];
+	uint8_t in[2 * ELEM + 1], out[sizeof in];
+
+	for (uint32_t i = 0; i < N + 2; i++) {
+		struct cn_frame *f = cn_pool_alloc(pool, sizeof in, CN_POOL_NORMAL);
+
+		assert_non_null(f);
+		memset(in, (int)i, sizeof in);
+		cn_frame_fill(f, 0, in, sizeof in);
+		kept[i] = cn_pool_spill(pool, f);
+		/* The first leaves half of the pool free, and the last finds the heap's limit. */
+		assert_int_equal(kept[i] == f, i == 0 || i == N + 1);
+		assert_int_equal(kept[i]->next->len, ELEM);
+	}
+	assert_null(cn_pool_alloc(pool, 1, CN_POOL_NORMAL));
+	for (uint32_t i = 0; i < N + 2; i++) {
+		memset(in, (int)i, sizeof in);
+		cn_frame_copy(kept[i], 0, out, cn_frame_len(kept[i]));
+		assert_memory_equal(in, out, sizeof in);
+		cn_pool_put(pool, i == 3 ? NULL : kept[i]);
+	}
+	assert_int_equal(stats().n_free, N);
+	assert_int_equal(cn_pool_fini(pool), 1);
+}
+
 static void put__null__nothing(void **state)
 {
 	(void)state;
@@ -251,6 +279,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(alloc__normal__leaves_the_reserve, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			alloc__longest_message__refused_not_wrapped, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			spill__over_half_in_use__the_frame_moves_to_the_heap, setup, teardown),
 		cmocka_unit_test_setup_teardown(put__null__nothing, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			put__frame_of_another_plane__asserts, setup, teardown),

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The sides of the compat suite as installed trees: the releases, and the build under test.
+"""The sides of the compat suite as installed trees: the last release, and the build under test.
 
-Each release is built from the git history, once, into $CORONET_COMPAT_CACHE (default: the parent of
+The release is built from the git history, once, into $CORONET_COMPAT_CACHE (default: the parent of
 the build directory). Importing this module makes tests/integration importable.
 """
 
@@ -23,23 +23,9 @@ import isolate  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
 
-# Oldest first. Each has all the names of the one before, as this suite has checked.
-RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
-            "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3",
-            "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a",
-            "0.4.0": "0c802306a00c4f5e19a7233e953b765192b6515b",
-            "0.5.0": "74fd4c2351544feae6792e29506e03edbab28bb9",
-            "0.6.0": "35d324b24eb253701409d7548c749b1d39fc2021",
-            "0.7.0": "05b5bbc35996b183b54e121a2f3b274fe13c2359",
-            "0.8.0": "9c7b3f45c7a04c8290184cc4b28b6dd932221aaf",
-            "0.9.0": "f5a253e89d9f5bc211875d2313d461abb528feb4"}
-NEWEST = list(RELEASES)[-1]
-# Only the long forms build these, between two that the short forms run. Those open their state.
-BUILT_ONLY_IF_FULL = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0")
+VERSION, COMMIT = "0.9.0", "f5a253e89d9f5bc211875d2313d461abb528feb4"
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
-# These take a quarter of a build. Only --full runs them in releases before the newest.
-NO_BYPASS = ["-Ddpdk=disabled", "-Drdma=disabled"]
 VSCLIENT = f"{ROOT}/tests/integration/programs/vsclient.c"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 # Limit of every wait for a condition [s].
@@ -105,44 +91,28 @@ def arguments(doc):
     return args
 
 
-def beside(args, version):
-    """A copy of args with .old, the Tree of a release, and .source, its source tree."""
-    has_bypass = version == NEWEST or args.full
-    name = f"release-{version}" + ("" if has_bypass else "-sockets")
+def beside(args):
+    """A copy of args with .old, the Tree of the release, and .source, its source tree."""
+    name = f"release-{VERSION}"
     home = os.path.join(_cache(args), name)
     with _locked(args, name):
         if not os.path.isdir(f"{home}/installed"):
-            _build_release(version, home, OPTIONS + ([] if has_bypass else NO_BYPASS))
+            _build_release(home)
     args = copy.copy(args)
-    args.source, args.old = f"{home}/source", Tree(version, f"{home}/installed")
+    args.source, args.old = f"{home}/source", Tree(VERSION, f"{home}/installed")
     return args
 
 
 def test_program(source, name):
-    """One of the programs of tests/integration in a release's source tree."""
+    """One of the programs of tests/integration in the release's source tree."""
     (path,) = glob.glob(f"{glob.escape(source)}/tests/integration/**/{name}.c", recursive=True)
     return path
 
 
-def since(first):
-    """The releases from this one on."""
-    versions = list(RELEASES)
-    return versions[versions.index(first):]
-
-
-def is_built(args, version):
-    """Whether this form of a script runs the programs of a release."""
-    return args.full or version not in BUILT_ONLY_IF_FULL
-
-
-def parts(args, newest=(), every=(), more=()):
-    """Runs parts [(name, function(args of beside()))]. Those of `every` run with each release that
-    is built. Those of `newest` compare names that each release passes on to the next, so they need
-    the older releases only with --full. Those of `more` need no release, and get `args`."""
-    vsrun.parts(args, [(f"{version}: {name}", lambda a, v=version, p=part: p(beside(a, v)))
-                       for version in reversed(RELEASES) if is_built(args, version)
-                       for name, part in [*(newest if version == NEWEST or args.full else ()),
-                                          *every]] + list(more))
+def parts(args, named, more=()):
+    """Runs parts [(name, function(args of beside()))]. Those of `more` need no release, and get
+    `args`."""
+    vsrun.parts(args, [(name, lambda a, p=part: p(beside(a))) for name, part in named] + list(more))
 
 
 def run(argv, **kw):
@@ -176,21 +146,20 @@ def _install(build, destdir):
     run(["meson", "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", destdir])
 
 
-def _build_release(version, home, options):
-    commit = RELEASES[version]
-    if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit],
+def _build_release(home):
+    if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", COMMIT],
                                                  capture_output=True, check=False).returncode:
-        raise vsrun.NotRun(f"release {version} (commit {commit[:7]}) is not in the git history of "
+        raise vsrun.NotRun(f"release {VERSION} (commit {COMMIT[:7]}) is not in the git history of "
                            f"{ROOT}; use a full clone")
     shutil.rmtree(home, ignore_errors=True)
     source, build = f"{home}/source", f"{home}/build"
     os.makedirs(source)
-    run(["git", "-C", ROOT, "archive", "-o", f"{home}/source.tar", commit])
+    run(["git", "-C", ROOT, "archive", "-o", f"{home}/source.tar", COMMIT])
     run(["tar", "-xf", f"{home}/source.tar", "-C", source])
     os.remove(f"{home}/source.tar")
     # A release is built once, so ccache could only miss, which costs almost half as much again.
     env = {**os.environ, "CCACHE_DISABLE": "1"}
-    run(["meson", "setup", *options, build, source], env=env)
+    run(["meson", "setup", *OPTIONS, build, source], env=env)
     run(["ninja", "-C", build], env=env)
     # The rename marks the cache as complete, so an interrupted build starts over.
     _install(build, f"{home}/partial")

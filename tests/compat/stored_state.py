@@ -97,6 +97,6 @@ def losses(expected, found):
 
 
 if __name__ == "__main__":
-    old = release.beside(release.arguments(__doc__), release.NEWEST).old
+    old = release.beside(release.arguments(__doc__)).old
     shutil.rmtree(recorded(old.name), ignore_errors=True)
     write(old, recorded(old.name))

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The commands, flags and configuration keys of the releases are all still there.
+"""The commands, flags and configuration keys of the last release are all still there.
 
 Both versions get the same command lines and configuration files, and must answer alike.
 """
@@ -66,16 +66,12 @@ coronet-bench -h
 coronet-bench --help
 coronet-bench -V
 coronet-bench --version
-""".strip().splitlines()
-SINCE_0_2_0 = """
 coronet init --name c --config {dir}/c.conf --key {dir}/key --force a=10.77.0.1 b=10.77.0.2
 coronet init --transport dpdk --device 0000:3b:00.0 --no-encryption --config {dir}/d.conf 10.77.0.1
 coronet serve --listen no-port
 coronetd -t -c {conf} -n 1 -l {dir}/pid
 coronet-bench latency --json -n 20 --api=native --pause=0.001 --histogram={dir}/histogram
 coronet-bench latency --json -n 20 --api=embedded --config={dir}/absent --node=1 --engines={dir}
-""".strip().splitlines()
-SINCE_0_3_0 = """
 coronet init --profile latency --poll-core 0 --config {dir}/l.conf --key {dir}/l.key 10.77.0.1
 coronet conf show
 coronet config check -n 1 {conf}
@@ -96,16 +92,12 @@ coronet replica dump --since 2026-03-01T09:30:00Z {dir}/replica
 coronet replica recover --yes {dir}/absent
 coronet replica add --timeout 1 book 2
 coronet replica remove --timeout 1 book 2
-""".strip().splitlines()
-SINCE_0_4_0 = """
 coronet replica check --timeout 1 book
 coronet replica keygen {dir}/service.key
 coronet replica mirror --once --timeout 1 --key {dir}/service.key 127.0.0.1:7100 {dir}/mirror
 coronet replica dump 127.0.0.1:7100 --follow --cleartext --timeout 1
 coronet replica recover --yes --id 2 --own-state {dir}/absent
 coronet-bench suite --help
-""".strip().splitlines()
-SINCE_0_5_0 = """
 coronet replica upgrade --timeout 1 book 2
 coronet replica snapshot --timeout 1 book
 coronet replica retire book
@@ -115,17 +107,16 @@ coronet replica end-session --timeout 1 book 7
 coronet replica dump --after 1-0000000000000000 {dir}/replica
 coronet replica mirror --once --assume-synced --group book --timeout 1 --cleartext :1 {dir}/mirror
 coronet replica dump :1 --follow --cert {dir}/absent --private-key {dir}/absent --ca {dir}/absent
-""".strip().splitlines()
-SINCE_0_6_0 = ["coronet init --mtu 9000 --config {dir}/m.conf --key {dir}/m.key 10.77.0.1"]
-SINCE_0_7_0 = """
+coronet init --mtu 9000 --config {dir}/m.conf --key {dir}/m.key 10.77.0.1
 coronet replica trust --timeout 1 book 2
 coronet dpdk ports --json
 coronet dpdk capture -w {dir}/a.pcapng --port 0 --count 1 --duration 1 --snaplen 128
 coronet dpdk capture -w {dir}/b.pcapng -c 1 -s 128
 coronet-bench arrivals --json --members 2 --count 20 --rate 200 & coronet-bench receive --members 2
+coronet init --patience short --config {dir}/p.conf --key {dir}/p.key 10.77.0.1
+coronet doctor --speed
+coronet doctor --speed --json
 """.strip().splitlines()
-SINCE_0_8_0 = ["coronet init --patience short --config {dir}/p.conf --key {dir}/p.key 10.77.0.1"]
-SINCE_0_9_0 = ["coronet doctor --speed", "coronet doctor --speed --json"]
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -174,18 +165,10 @@ def command_facts(tree, lines):
 
 
 def commands(args):
-    lines = COMMANDS + (SINCE_0_2_0 if args.old.name != "0.1.0" else [])
-    lines += SINCE_0_3_0 if args.old.name in release.since("0.3.0") else []
-    lines += SINCE_0_4_0 if args.old.name in release.since("0.4.0") else []
-    lines += SINCE_0_5_0 if args.old.name in release.since("0.5.0") else []
-    lines += SINCE_0_6_0 if args.old.name in release.since("0.6.0") else []
-    lines += SINCE_0_7_0 if args.old.name in release.since("0.7.0") else []
-    lines += SINCE_0_8_0 if args.old.name in release.since("0.8.0") else []
-    lines += SINCE_0_9_0 if args.old.name in release.since("0.9.0") else []
-    usage_is_covered(args.old, lines)
-    old = command_facts(args.old, lines)
-    release.require(surface.compare(old, command_facts(args.new, lines)))
-    return f"{len(lines)} command lines, {len(old) - len(lines)} keys of JSON reports"
+    usage_is_covered(args.old, COMMANDS)
+    old = command_facts(args.old, COMMANDS)
+    release.require(surface.compare(old, command_facts(args.new, COMMANDS)))
+    return f"{len(COMMANDS)} command lines, {len(old) - len(COMMANDS)} keys of JSON reports"
 
 
 def conf_with(section, key, value):

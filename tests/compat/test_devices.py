@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Each kind of DPDK's virtual devices that a release started starts today, from the same file.
+"""Each kind of DPDK's virtual devices that the last release started starts today, from the same file.
 Those on the node's interface also form a ring with a node on kernel sockets.
 
-With --full the releases run too, and must start exactly what the table says.
+With --full the release runs too.
 """
 
 import functools
@@ -24,14 +24,13 @@ class Device(NamedTuple):
     is_wired: bool = False
     has_kernel_address: bool = False
     server: str = ""  # the device of another node, which must run first
-    refused_by: tuple = ()
 
 
 DEVICES = {
     "af_packet": Device("net_af_packet0,iface=eth0", True),
     "af_packet, kernel address": Device("net_af_packet0,iface=eth0", True, True),
-    "af_xdp": Device("net_af_xdp0,iface=eth0", True, refused_by=("0.3.0",)),
-    "af_xdp, kernel address": Device("net_af_xdp0,iface=eth0", True, True, refused_by=("0.3.0",)),
+    "af_xdp": Device("net_af_xdp0,iface=eth0", True),
+    "af_xdp, kernel address": Device("net_af_xdp0,iface=eth0", True, True),
     "pcap": Device("net_pcap0,iface=eth0", True),
     "pcap, file": Device("net_pcap0,tx_pcap=DIR/sent.pcap"),
     "tap": Device("net_tap0,iface=tap0"),
@@ -43,7 +42,7 @@ DEVICES = {
     "ring": Device("net_ring0"),
     "null": Device("net_null0"),
     "null, old name": Device("eth_null0"),
-    "failsafe": Device("net_failsafe0,dev(net_null0)", refused_by=("0.1.0",)),
+    "failsafe": Device("net_failsafe0,dev(net_null0)"),
 }
 
 
@@ -83,15 +82,9 @@ def part(device, args):
         netns.CoronetXdp.of_build(args.build)  # NotRun without root
     if "net_tap" in device.text and not os.access("/dev/net/tun", os.W_OK):
         raise NotRun("a tap needs /dev/net/tun")
-    refusals = {}
-    for version in release.RELEASES if args.full else ():
-        try:
-            start(release.beside(args, version).old, device, with_peer=False)
-        except netns.NetnsError as e:
-            refusals[version] = str(e).splitlines()[-2:]
-    start(args.new, device, with_peer=True)
     if args.full:
-        expect_equal(f"releases that refuse it ({refusals})", tuple(refusals), device.refused_by)
+        start(release.beside(args).old, device, with_peer=False)
+    start(args.new, device, with_peer=True)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""libcoronet's groups, replicas and embedded node: programs of a release run on today's libraries
-and daemon, and share a group with today's. The programs are the release's own tests and examples.
-
-The short form has only the newest release.
+"""libcoronet's groups, replicas and embedded node: the last release's own tests and examples run on
+today's libraries and daemon, and share a group with today's.
 """
 
 import itertools
@@ -161,12 +159,8 @@ def quiet_sender(args):
 
 
 def main():
-    args = release.arguments(__doc__)
-    # 0.1.0 has none of these.
-    vsrun.parts(args, [(f"{version}: {part.__name__}",
-                        lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version in release.since("0.2.0") if release.is_built(args, version)
-                       for part in (calls, groups, embedded, replicas, quiet_sender)])
+    parts = (calls, groups, embedded, replicas, quiet_sender)
+    release.parts(release.arguments(__doc__), [(part.__name__, part) for part in parts])
 
 
 if __name__ == "__main__":

@@ -206,8 +206,6 @@ def dpdk_port(seen):
 def compared(*scenarios):
     """A part that takes both versions through the scenarios."""
     def part(args):
-        if knet_links in scenarios and args.old.name == "0.1.0":
-            return "the release has no knet"
         old, new = Observer(args.old, args.source), Observer(args.new, args.source)
         for scenario in scenarios:
             scenario(old)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Programs and an outside engine that are built against a release run on today's tree."""
+"""Programs and an outside engine that are built against the last release run on today's tree."""
 
 import glob
 import json
@@ -17,7 +17,7 @@ import vsrun
 
 LIBRARIES = ["libcfg", "libcmap", "libcoronet", "libcorosync_common", "libcpg", "libquorum",
              "libsam", "libvotequorum"]
-# Beside those, since 0.2.0; test_groups.py runs it.
+# test_groups.py runs this one.
 NODE_LIBRARY = "libcoronet-node"
 # An engine states the size of its cn_engine, and the daemon owns the others: they may grow at the
 # end. So may libcoronet's settings, which state their size, and what it lends to a callback. A new
@@ -109,7 +109,6 @@ def programs(built_against, libraries, daemon):
 def other_command(args):
     """Between a package upgrade and the restart, `coronet` meets the other version's daemon. It may
     refuse with a message, but it must not crash or give a wrong answer."""
-    outcomes = []
     for command, daemon in ((args.new, args.old), (args.old, args.new)):
         with netns.Cluster(dict.fromkeys((1, 2), daemon.kind()), extra=release.VOTEQUORUM) as c:
             def ask(tree, what):
@@ -122,14 +121,9 @@ def other_command(args):
             for what, key, truth in (("status", "quorum", "no"), ("diagnose", "healthy", False)):
                 done = ask(command, what)
                 answer = json.loads(done.stdout or "{}")
-                # 0.1.0's `status` prints what the daemon hands it, and always exits with 0.
-                refused = key not in answer and (
-                    "error" in answer or done.returncode > 0 and done.stderr)
-                if not refused and answer.get(key) != truth:
+                if answer.get(key) != truth:
                     raise vsrun.Failed(f"{command.name}'s command on {daemon.name}'s daemon, which "
                                        f"has no quorum: {done}")
-                outcomes.append(f"{command.name}'s {what} {'refuses' if refused else 'answers'}")
-    return ", ".join(outcomes)
 
 
 def engine(args):
@@ -163,11 +157,10 @@ def engine(args):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    release.parts(args, newest=[
+    release.parts(args, [
         ("installed files", files), ("symbols", symbols), ("headers", headers),
         ("all old", programs("old", "old", "old")),
-        ("old sources", programs("new", "new", "new"))
-    ], every=[
+        ("old sources", programs("new", "new", "new")),
         ("old programs", programs("old", "new", "new")),
         ("old programs and libraries", programs("old", "old", "new")),
         ("old programs and daemon", programs("old", "new", "old")),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A release's service and its clients outside the ring, in C and Python, work with today's."""
+"""The last release's service and its clients, in C and Python, work with today's."""
 
 import os
 import shutil
@@ -15,11 +15,9 @@ import vsrun
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
-import manual_steps  # noqa: E402
 import pki  # noqa: E402
 from chain import FIRST_HOST, PATIENCE, Chain  # noqa: E402
 from checks import expect  # noqa: E402
-from finite_disks import ROOM_MIB, Disks  # noqa: E402
 
 # Prints the index of its request, once it has followed that.
 PROGRAM = """
@@ -42,7 +40,7 @@ def built(args, name, *more):
 
 def upgrade(args):
     """The release's programs. One client has the release's library, and the other today's.
-    If that is the last release, the group then goes back to it, with its sessions open."""
+    The group then goes back, with its sessions open."""
     def restart(tree, *nodes):
         group.kill(*nodes)
         group.cluster.kill(*nodes)
@@ -63,9 +61,8 @@ def upgrade(args):
         for node in group.nodes:
             restart(args.new, node)
         restart(args.new, *group.nodes)
-        if args.old.name == release.NEWEST:
-            for node in group.nodes:
-                restart(args.old, node)
+        for node in group.nodes:
+            restart(args.old, node)
         return group.verdict()
 
 
@@ -131,60 +128,6 @@ def old_replicas(args):
     return followers(args, replicas=args.old, clients=args.new)
 
 
-def kept_out(args):
-    """Node 3 and the clients' host have the release. The others' program has a second version."""
-    def start(node, tree, **options):
-        group.cluster.nodes[node].kind = tree.kind()
-        group.program = old_program if tree is args.old else new_program
-        group.start(node, max_version=None if tree is args.old else 1, **options)
-
-    def stop(node):
-        group.kill(node)
-        group.cluster.kill(node)
-
-    def follow(*argv):
-        return group.cluster.popen(
-            FIRST_HOST, [args.old.program("coronet"), "replica", *argv, "--key", group.read_key,
-                         "--timeout=60"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-
-    with Chain(args, kind=args.new.kind(), rate=20) as group:
-        new_program = group.program
-        old_program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
-        group.cluster.nodes[FIRST_HOST].kind = args.old.kind()
-        for node, tree in (3, args.old), (1, args.new), (2, args.new):
-            start(node, tree)
-        group.whole()
-        done = group.coronet(1, "replica", "upgrade", "--timeout=60", "ledger")
-        expect("replica 3 runs Coronet 0.4.0" in done.stderr, str(done))
-        stop(3)
-        shutil.copytree(group.directory(3), group.dir / "before")
-        start(3, args.new)
-        group.whole()
-        dump = follow("dump", group.addresses(), "--follow")
-        dump.stdout.readline()
-        group.admin(1, "upgrade", "--timeout=60", "ledger")
-        vsrun.wait_for(lambda: group.model().log[-1].version == 1, PATIENCE, "no new write")
-        first = next(write.index for write in group.model().log if write.version == 1)
-        for process in (dump, follow("dump", group.addresses(), "--follow", f"--from={first}"),
-                        follow("mirror", group.addresses(), f"{group.dir}/copy", "--once")):
-            out, errors = process.communicate(timeout=PATIENCE)
-            expect(process.returncode != 0 and "malformed" in errors
-                   and f'"index": {first},' not in out, f"{process.args}: {errors}")
-        stop(3)
-        done = args.old.run("coronet", "replica", "verify", group.directory(3))
-        expect("later format" in done.stderr or "later" in done.stdout, str(done))
-        start(3, args.old, dir=group.dir / "before")
-        group.running[3].wait("refusing", lambda status: int(status["refused"]) > 0)
-        for node in 1, 2:
-            vsrun.wait_for(lambda n=node, before=group.last_write(f"replica{node}"):
-                           group.last_write(f"replica{n}") > before + 20, PATIENCE, "no progress")
-        expect(int(group.running[3].status()["logged"]) < first, "the release logs new writes")
-        group.admin(1, "remove", "--timeout=60", "ledger", "3")
-        done = group.coronet(1, "replica", "add", "--timeout=60", "ledger", "3")
-        expect("replica 3 runs Coronet 0.4.0" in done.stderr, str(done))
-        group.model()  # fails if a replica has applied a write with another version
-
-
 def beside_certificates(args):
     """The release's client keeps its key at a port that also takes certificates."""
     with Chain(args, kind=args.new.kind(), rate=0) as group:
@@ -199,39 +142,10 @@ def beside_certificates(args):
         expect("CS_ERR_SECURITY" in refused.stderr, str(refused))
 
 
-def filled_disks(args):
-    """The release lets its log take the snapshot's room, which other files give back in small
-    steps. The manual's steps free the group."""
-    with Disks(args, kind=args.new.kind()) as group:
-        group.program = args.old.compile(
-            release.test_program(release.ROOT, "chain_service"),
-            ["libcoronet-node", "libcoronet", "libcorosync_common"], f"-I{release.ROOT}",
-            "-DWITH_OLD_HEADERS", f"{release.ROOT}/apps/examples/console.c")
-        for node in group.nodes:
-            group.cluster.nodes[node].kind = args.old.kind()
-        group.start()
-        group.run_short(times=4)
-        group.restore_room()
-        expect(not group.flood(ROOM_MIB), "the release's disks do not stay full")
-        group.kill(*group.nodes)
-        group.cluster.kill(*group.nodes)
-        for node in group.nodes:
-            group.cluster.nodes[node].kind = args.new.kind()
-        group.start()
-        manual_steps.follow(group, "Freeing disks that are full", manual_steps.UPGRADING)
-        expect(group.flood(ROOM_MIB), "the freed group stands still")
-
-
 def main():
     args = release.arguments(__doc__)
-    common = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
-    parts = {"0.4.0": [kept_out, *common] * args.full,
-             "0.5.0": [*common, filled_disks] * args.full, "0.6.0": common * args.full,
-             "0.7.0": [*common, filled_disks] * args.full, "0.8.0": common * args.full,
-             "0.9.0": common}
-    vsrun.parts(args, [(f"{version}: {part.__name__}",
-                        lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version, own in parts.items() for part in own])
+    parts = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
+    release.parts(args, [(part.__name__, part) for part in parts])
 
 
 if __name__ == "__main__":

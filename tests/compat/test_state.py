@@ -53,9 +53,10 @@ def control(args):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    release.parts(args, newest=[
-        ("fresh state of the release", lambda a: handed_over(a.old, a.new)), ("no state", control)
-    ], every=[("today's state in the release", lambda a: handed_over(a.new, a.old))], more=[
+    release.parts(args, [
+        ("fresh state of the release", lambda a: handed_over(a.old, a.new)), ("no state", control),
+        ("today's state in the release", lambda a: handed_over(a.new, a.old))
+    ], more=[
         (f"{version}: recorded state of the release", lambda a, v=version: recorded(a, v))
         for version in stored_state.recorded_versions()])
 

@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three nodes go from a release to today's version one by one, and back, under load.
+"""Three nodes go from the last release to today's version one by one, and back, under load.
 
 Every node sends messages throughout, and vscheck.py judges their order. Shared keys are written
 while each node is replaced, and no acknowledged write may be lost.
-
-The short form takes the oldest and the newest release.
 """
 
 import concurrent.futures
@@ -22,7 +20,6 @@ import release
 import shared_keys
 import surface
 
-import disks
 import failover_run
 import hot_ring
 import isolate
@@ -30,14 +27,13 @@ import many_nodes
 import netns
 import vsrun
 import watch_probes
-from checks import expect, expect_safe
+from checks import expect
 from clusterconf import DEFAULT_PATIENCE
 
 # Messages that each client must get from each node in every mix of versions.
 MESSAGES = 30
 # This node's daemon gets SIGKILL, so each version also takes over from a crash of the other.
 KILLED = 2
-# A release ignores this, and today's nodes use it among themselves.
 GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
 # Keys of the totem section besides aes256 and sha256, and further sections.
 CIPHERS = {"clear": ({"crypto_cipher": "none", "crypto_hash": "none"}, ""),
@@ -120,10 +116,8 @@ def check_features(run):
 
 def rolling(args):
     steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
-    first = args.old.name == "0.1.0"  # it has no knet and no parked token, and notices no kill
-    with vsrun.Run(args.build, 3, vsrun.SHORT if first else None, seed=args.seed,
-                   kind=args.old.kind(), transport="udpu" if first else netns.Knet(2, "openssl"),
-                   extra=release.VOTEQUORUM + ("" if first else GCM)) as run:
+    with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
+                   transport=netns.Knet(2, "openssl"), extra=release.VOTEQUORUM + GCM) as run:
         run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
         run.up()
         for nodeid in run.nodes:
@@ -135,15 +129,10 @@ def rolling(args):
             run.client(nodeid, "--rate", args.rate)
             run.joined()
             check_features(run)
-            # A node of today's version, if one of the release is beside it.
-            mixed = (1, 1, None, 3, 3, None)[step] if first else None
-            before = run.figures(mixed) if mixed else None
             total += shared_keys.contend(run.cluster, run.nodes, f"step{step}.", 15)
             written["shared.sum"] = shared_keys.fact(shared_keys.UINT32,
                                                      total.to_bytes(4, sys.byteorder))
             wait_for_traffic(run)
-            if mixed:
-                run.kept_rotating(mixed, before)
             release.require(surface.compare(written, shared_keys.agreed(run.cluster, *run.nodes)))
         run.finish()
         verdict = run.verdict(least=len(steps) * MESSAGES)
@@ -159,35 +148,22 @@ def verdict_on(run, group):
 
 
 def shared_ring(args, is_hot):
-    """Each node floods one group and sends short messages to another. 0.8.0 does not know the
-    short path of SAFE messages, and 0.7.0 cannot read a frame of short messages between two
-    fragments of a long one either. So they must never get those."""
+    """Each node floods one group and sends short messages to another."""
     def start_clients(*nodes):
         for nodeid, (group, load) in itertools.product(nodes, GROUPS.items()):
             run.client(nodeid, "--group", group, *load)
         run.joined()
 
-    def unknown():
-        return [run.fresh_figures(i)[f"srp.{name}"] for i in sorted(upgraded) for name in counters]
-
-    counters = [*["acks_to_all", "safe_offers_accepted"] * (args.old.name in ("0.7.0", "0.8.0")),
-                *["mcast_interleaved"] * (args.old.name == "0.7.0")]
-    upgraded = set()
     with vsrun.Run(args.build, 3 if args.full else 2, hot_ring.POLLS if is_hot else None,
                    seed=args.seed, kind=args.old.kind()) as run:
         run.up()
         start_clients(*run.nodes)
         for tree, nodeid in itertools.product((args.new, args.old), run.nodes):
             replace(run, nodeid, tree)
-            upgraded ^= {nodeid}
             start_clients(nodeid)
-            before = unknown()
             wait_for_traffic(run)
             hot_ring.becomes(run, is_hot)
-            if len(upgraded) < len(run.nodes):
-                expect_safe(unknown() == before, "the release was sent what it does not know")
-            if len(upgraded) == len(run.nodes) or args.old.name != "0.7.0":
-                hot_ring.grows(run, "srp.mcast_interleaved", 3)
+            hot_ring.grows(run, "srp.mcast_interleaved", 3)
         run.finish()
         return "; ".join(verdict_on(run, group) for group in GROUPS)
 
@@ -285,13 +261,9 @@ def large(args):
         return many_nodes.keep_one_ring(run, 5)
 
 
-def failed_disk(args):
-    return disks.private_numbers_beside(args, args.old.kind())
-
-
 def probes(args):
     """Node 1 runs the release. Its watcher is today's, as when an embedded node starts with the
-    old library. Release 0.6.0 gets no probes, and is not expected to send any."""
+    old library."""
     new = netns.Coronet.of_build(args.build)
     old = args.old.kind()
     home = os.path.join(isolate.directory(), "old-daemon")
@@ -305,46 +277,23 @@ def probes(args):
         run.begin(run.nodes)
         watch_probes.never_warned(run, run.nodes)
         counts = [watch_probes.counted(run, node) for node in (1, 2)]
-        expect((counts[0] == 0) == (args.old.name == "0.6.0") and counts[1] != 0,
-               f"nodes 1 and 2 got {counts} probes")
+        expect(all(counts), f"nodes 1 and 2 got {counts} probes")
         run.kill(1)
         run.reach([2, 3])
-
-
-def unstored_ring(args):
-    return disks.keys_beside(args, args.old.kind())
 
 
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    # The last two faults are handled by features that 0.1.0 lacks.
-    vsrun.parts(args, [
-        *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
-          for version in (release.RELEASES if args.full else ("0.1.0", release.NEWEST))),
-        *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
-          for version in (release.RELEASES if args.full else (release.NEWEST,))),
-        *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
-        *((f"{version}: a shared ring, {name}",
-           lambda a, v=version, h=is_hot: shared_ring(release.beside(a, v), h))
-          for version in release.since("0.7.0") if release.is_built(args, version)
-          for name, is_hot in (("ordinary", False), ("hot", True))),
-        (f"{release.NEWEST}: probes", lambda a: probes(release.beside(a, release.NEWEST))),
-        *[("0.6.0: a hot ring",
-           lambda a: hot_ring.stranger(a, release.beside(a, "0.6.0").old.kind())),
-          ("0.6.0: probes", lambda a: probes(release.beside(a, "0.6.0")))] * args.full,
-        (f"{release.NEWEST}: AF_XDP", lambda a: af_xdp(release.beside(a, release.NEWEST), False)),
-        (f"{release.NEWEST}: mixed patience",
-         lambda a: mixed_patience(release.beside(a, release.NEWEST))),
-        *[("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
-          ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
-          ("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
-        *[(f"0.5.0: {cls.name}, {name}",
-           lambda a, c=cls, k=keys: long_messages(release.beside(a, "0.5.0"), c, *k))
-          for cls in (netns.Coronet, netns.CoronetDpdk, netns.CoronetXdp)
-          for name, keys in CIPHERS.items()] * args.full,
-        ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
-        ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
+    long_form = [("a large cluster", large), ("AF_XDP, VXLAN", lambda a: af_xdp(a, True)),
+                 *((f"{cls.name}, {name}", lambda a, c=cls, k=keys: long_messages(a, c, *k))
+                   for cls in (netns.Coronet, netns.CoronetDpdk, netns.CoronetXdp)
+                   for name, keys in CIPHERS.items())]
+    release.parts(args, [("upgrade and back", rolling), ("a SAFE flood", safe_flood),
+                         ("a shared ring, ordinary", lambda a: shared_ring(a, False)),
+                         ("a shared ring, hot", lambda a: shared_ring(a, True)),
+                         ("probes", probes), ("AF_XDP", lambda a: af_xdp(a, False)),
+                         ("mixed patience", mixed_patience), *long_form * args.full])
 
 
 if __name__ == "__main__":

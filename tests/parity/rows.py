@@ -51,7 +51,7 @@ class Row:
     quorum: str = ""
     hosts: type = Hosts
     totem: dict = dataclasses.field(default_factory=dict)  # more keys, for both daemons
-    reference: str = "Corosync"  # or the version of a release
+    reference: str = "Corosync"  # or the version of the last release
     not_upgraded: tuple = ()  # nodes that run the reference in Coronet's play too
     late: tuple = ()  # nodes whose application the fault starts
     shows: str = ""  # a harm that both daemons must have, or the fault or its measure is broken
@@ -106,8 +106,8 @@ def _stalls(path, row):
 
 
 def _play(args, row, daemon):
-    old = range(1, row.nodes + 1) if daemon in release.RELEASES else row.not_upgraded
-    tree = release.beside(args, row.reference).old if row.reference in release.RELEASES else None
+    old = range(1, row.nodes + 1) if daemon == release.VERSION else row.not_upgraded
+    tree = release.beside(args).old if row.reference == release.VERSION else None
     hosts = row.hosts(daemon, args.build, row.nodes, row.quorum, row.totem,
                       dict.fromkeys(old, tree))
     try:
@@ -249,8 +249,8 @@ def run(args, table, at_once, programs=(), parts=()):
     named = list(parts)
     chosen = [row for row in table
               if (args.only in row.name if args.only else row.long if args.full else row.short)]
-    for version in {row.reference for row in chosen} & set(release.RELEASES):
-        release.beside(args, version)  # a build would disturb the plays
+    if any(row.reference == release.VERSION for row in chosen):
+        release.beside(args)  # a build would disturb the plays
     for row in chosen:
         logs = os.path.join(args.keep or f"{args.build}/parity", re.sub(r"[^\w.]+", "-", row.name))
         launch = functools.partial(_launch, args, row, gate)

@@ -66,7 +66,7 @@ OTHER_SCHEDULE = {
 # These start first within their suites, so that no long script runs by itself at the end.
 LONGEST = (
     "interop/test_corosync_merge.py",
-    "compat/test_upgrade.py",  # builds the oldest release and the newest
+    "compat/test_upgrade.py",  # builds the last release
     "interop/test_corosync_ring.py",
     "parity/test_daemons.py",
     "integration/hostile/test_hostile_client.py",

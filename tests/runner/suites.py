@@ -343,7 +343,7 @@ STAGES = ((
     Suite("dpdk", "ci", "real daemons on DPDK's virtual devices", CLUSTER, deferred("dpdk")),
     Suite("disk", "ci", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
           (*CLUSTER, "disk", "nbd"), packages_full=("failover",)),
-    Suite("compat", "ci", "programs, state and daemons of the releases", (*CLUSTER, "python")),
+    Suite("compat", "ci", "programs, state and daemons of the last release", (*CLUSTER, "python")),
     Suite("interop", "ci", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("hostile", "ci", "real daemons against hostile clients and packets", CLUSTER),

@@ -267,7 +267,7 @@ def there_and_back(g, args):
     """From the newest release to today's version and back, node by node. That release has bulk
     connections too, so each restarted node must get one to every peer."""
     r = Ring(g, args.build, "there-and-back", GCM)
-    old = release.beside(args, release.NEWEST).old
+    old = release.beside(args).old
     r.old = dict.fromkeys(NODES, old)
     r.up()
     writers = {i: r.writer(i) for i in NODES}
@@ -285,7 +285,7 @@ def beside_newest(g, args):
     """Node 2 runs the newest release. Its messages have one order with the others', and bundles
     go both ways."""
     r = Ring(g, args.build, "beside-newest", GCM)
-    r.old = {2: release.beside(args, release.NEWEST).old}
+    r.old = {2: release.beside(args).old}
     r.up()
     writers = [r.writer(i) for i in NODES]
     for i in NODES:
@@ -306,5 +306,5 @@ def parts(g, args):
     return (short + [("streams, planted floods", planted_floods)]
             + [(f"streams, {cipher}", lambda c=cipher: faults(g, args.build, c))
                for cipher in (CBC, GCM)]
-            + [(f"streams, beside {release.NEWEST}", lambda: beside_newest(g, args)),
-               (f"streams, from {release.NEWEST} and back", lambda: there_and_back(g, args))])
+            + [(f"streams, beside {release.VERSION}", lambda: beside_newest(g, args)),
+               (f"streams, from {release.VERSION} and back", lambda: there_and_back(g, args))])

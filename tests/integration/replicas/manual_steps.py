@@ -11,7 +11,7 @@ import harness  # noqa: F401
 from checks import expect
 
 MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/replica-operations.md"
-UPGRADING = MANUAL.parent / "reference/upgrading.md"
+REFERENCE = MANUAL.parent / "reference/replicas.md"
 
 
 def begin(g, node, *argv):

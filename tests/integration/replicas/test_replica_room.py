@@ -4,6 +4,7 @@
 It writes gigabytes; sim_load has the short form."""
 
 import harness  # noqa: F401
+import manual_steps
 import vsrun
 from checks import expect
 from finite_disks import ROOM_MIB, STATE_MIB, Disks
@@ -31,10 +32,23 @@ def other_files_fill_the_disks(args):
         expect(g.flood(STATE_MIB), "the group does not go on when its room is back")
 
 
+def smaller_for_good(args):
+    """The other files stay, and the manual's steps free the group."""
+    with Disks(args) as g:
+        g.start()
+        expect(g.flood(STATE_MIB // 4), "the writes stand still")
+        g.admin(1, "snapshot", "--timeout=60", "ledger")
+        g.leave_free(STATE_MIB // 2)
+        expect(not g.flood(ROOM_MIB), "the disks do not fill")
+        manual_steps.follow(g, "Freeing disks that are full", manual_steps.REFERENCE)
+        expect(g.flood(4), "the freed group stands still")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("an unpaced client", unpaced_client),
-                       ("other files fill the disks", other_files_fill_the_disks)])
+                       ("other files fill the disks", other_files_fill_the_disks),
+                       ("the disks are smaller for good", smaller_for_good)])
 
 
 if __name__ == "__main__":

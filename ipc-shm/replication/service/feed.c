@@ -202,12 +202,28 @@ static cn_ns pause_after(const struct cn_server *s, cn_ns began)
 	return now + cn_ns_min(PAUSE_FACTOR * (now - began), CN_SERVER_FEED_PAUSE_MAX);
 }
 
+/**
+ * A follower that reads no versions would apply new writes by old rules, and miss revoked sessions.
+ * It would retry for ever after CN_GOODBYE_VERSION, so it gets a code that ends it.
+ */
+static void refuse_old_followers(struct cn_server *s)
+{
+	CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &s->following, following) {
+		if (!c->feed.knows_versions) {
+			cn_server_goodbye(c, CN_GOODBYE_MALFORMED);
+		}
+	}
+}
+
 void cn_server_feed(struct cn_server *s)
 {
 	uint64_t hold_index = UINT64_MAX;
 	bool is_exporting = false;
 	cn_ns began = CN_NEVER;
 
+	if (cn_sessions_upgraded(s->sessions)) {
+		refuse_old_followers(s);
+	}
 	if (s->log_read_at != CN_NEVER && cn_durable_exported_log(s->replica) != NULL) {
 		take_read(s, cn_durable_exported_log(s->replica));
 		s->next_read_at = pause_after(s, s->log_read_at);

@@ -65,7 +65,7 @@ _Static_assert(sizeof(struct cn_service_welcome) == 296, "wire layout");
 /** The code of FOLLOW. */
 enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
 
-/** In the `number` of FOLLOW: always set. A replica of 0.9.0 may refuse a follower without it. */
+/** In the `number` of FOLLOW: the client reads each entry's version from ENTRY's `number`. */
 #define CN_FOLLOW_KNOWS_VERSIONS 1u
 /**
  * Likewise: the client needs only writes, and goes on at FOLLOWING's `number` if that is not 0.

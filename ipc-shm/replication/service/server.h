@@ -98,6 +98,7 @@ struct cn_service_connection {
 	struct cn_service_feed {
 		enum { CN_FEED_OFF, CN_FEED_CONFIRMING, CN_FEED_SNAPSHOT, CN_FEED_LOG } phase;
 		bool wants_snapshot;
+		bool knows_versions;
 		bool may_skip;
 		bool keeps_state;
 		uint64_t differed_at;  /**< as in the last FOLLOWING */

@@ -188,6 +188,7 @@ static enum handling on_follow(struct cn_service_connection *c, const struct cn_
 	}
 	c->feed = (struct cn_service_feed){.phase = CN_FEED_CONFIRMING,
 		.wants_snapshot = f->code == CN_START_WITH_SNAPSHOT,
+		.knows_versions = (f->number & CN_FOLLOW_KNOWS_VERSIONS) != 0,
 		.may_skip = (f->number & CN_FOLLOW_MAY_SKIP) != 0,
 		.keeps_state = (f->number & CN_FOLLOW_KEEPS_STATE) != 0,
 		.chain = f->serial,

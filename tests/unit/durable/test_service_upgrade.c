@@ -262,6 +262,26 @@ static void hung_voter_stops_the_group_only_once(void **state)
 	assert_int_equal(cn_bed_status(a).counters.elections, n_elections);
 }
 
+static void old_follower_ends_at_the_upgrade(void **state)
+{
+	(void)state;
+	open_with(0, 0);
+	start_all();
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		restart(r, 0, 1);
+	}
+	connect_to(y, a, CONFIG(.read_only = true));
+	assert_int_equal(cn_service_client_follow(of(y), 1), CS_OK);
+	((struct cn_service_frame *)(void *)of(y)->output.data)->number = 0;
+	assert_writes_have(0);
+	cn_bed_serve(MOMENT);
+	assert_upgrade(1, DONE);
+	assert_writes_have(1);
+	cn_bed_serve(MOMENT);
+	assert_int_equal(y->n_writes, 1);
+	assert_int_equal(of(y)->error, CS_ERR_MESSAGE_ERROR);
+}
+
 /* Programs that lack a version. */
 
 static void old_program_ends_before_the_new_rules(void **state)
@@ -687,6 +707,7 @@ int main(int argc, char **argv)
 		PLAY(upgrade_waits_for_an_absent_voter),
 		PLAY(voter_is_rolled_back_during_the_election),
 		PLAY(hung_voter_stops_the_group_only_once),
+		PLAY(old_follower_ends_at_the_upgrade),
 		PLAY(old_program_ends_before_the_new_rules),
 		PLAY(old_program_takes_no_new_snapshot),
 		PLAY(snapshot_lets_old_rules_go),

@@ -180,8 +180,8 @@ static int open_blackbox(struct cn_control *c)
 	const struct cn_blackbox_source sources[] = {
 		{"poll", c->planes.recorder_data, CN_PLANES_RECORDS},
 		{"control", c->planes.recorder_control, CN_PLANES_RECORDS}};
-	int rc = cn_blackbox_open(c->conf.conf->state_dir, c->planes.totem.me, sources,
-		CN_ARRAY_LEN(sources), &c->blackbox);
+	int rc = cn_blackbox_open(c->conf.conf->state_dir, c->conf.conf->corosync_state_dir,
+		c->planes.totem.me, sources, CN_ARRAY_LEN(sources), &c->blackbox);
 
 	if (rc == 0 && c->conf.guest == NULL) {
 		cn_blackbox_on_crash(c->blackbox);

@@ -49,8 +49,8 @@ struct source {
 
 struct cn_blackbox {
 	char path[PATH_MAX];
-	char link[PATH_MAX]; /**< where Corosync's corosync-blackbox looks */
-	char next[PATH_MAX]; /**< the link on its way */
+	char dir[PATH_MAX];
+	const char *corosync_dir; /**< where Corosync's corosync-blackbox looks; NULL: in `dir` */
 	uint32_t n;
 	struct source source[CN_BLACKBOX_SOURCES];
 	bool dumping; /**< the thread has been started and not joined */
@@ -159,19 +159,24 @@ static int64_t clock_offset(void)
 	return (int64_t)(cn_clock_read(CLOCK_REALTIME) - cn_clock_now());
 }
 
-/** Has the link point to our file. What is there and no link stays; without it the file is no
- * worse. */
-static void set_link(const struct cn_blackbox *b)
+/** Has the link "fdata" in `dir` point to `target`. What is there and no link stays. A failure is
+ * ignored, since the dump is whole without the link. */
+static void set_link(const char *dir, const char *target)
 {
+	const int fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	struct stat st;
 
-	if (lstat(b->link, &st) == 0 && !S_ISLNK(st.st_mode)) {
+	if (fd < 0) {
 		return;
 	}
-	(void)unlink(b->next); /* of one who died at this */
-	if (symlink(strrchr(b->path, '/') + 1, b->next) == 0 && rename(b->next, b->link) != 0) {
-		(void)unlink(b->next); /* see above */
+	if (fstatat(fd, "fdata", &st, AT_SYMLINK_NOFOLLOW) != 0 || S_ISLNK(st.st_mode)) {
+		(void)unlinkat(fd, "fdata-new", 0); /* a crash may have left it */
+		if (symlinkat(target, fd, "fdata-new") == 0 &&
+			renameat(fd, "fdata-new", fd, "fdata") != 0) {
+			(void)unlinkat(fd, "fdata-new", 0);
+		}
 	}
+	(void)close(fd);
 }
 
 static void copy_records(struct cn_blackbox *b)
@@ -211,7 +216,10 @@ static int write_copied(struct cn_blackbox *b)
 	int rc = cn_durable_file_replace_with(b->path, fill_file, b);
 
 	if (rc == 0) {
-		set_link(b);
+		set_link(b->dir, strrchr(b->path, '/') + 1);
+	}
+	if (rc == 0 && b->corosync_dir != NULL) {
+		set_link(b->corosync_dir, b->path);
 	}
 	return rc;
 }
@@ -264,8 +272,8 @@ int cn_blackbox_late_result(struct cn_blackbox *b)
 
 /* Life. */
 
-int cn_blackbox_open(const char *dir, uint32_t node, const struct cn_blackbox_source *sources,
-	uint32_t n, struct cn_blackbox **ret)
+int cn_blackbox_open(const char *dir, const char *corosync_dir, uint32_t node,
+	const struct cn_blackbox_source *sources, uint32_t n, struct cn_blackbox **ret)
 {
 	struct cn_blackbox *b = calloc(1, sizeof *b);
 	int rc = 0;
@@ -277,9 +285,8 @@ int cn_blackbox_open(const char *dir, uint32_t node, const struct cn_blackbox_so
 	if (snprintf(b->path, sizeof b->path, "%s/blackbox-%u", dir, node) >= (int)sizeof b->path) {
 		rc = -ENAMETOOLONG;
 	}
-	/* Both are shorter than that. */
-	(void)snprintf(b->link, sizeof b->link, "%s/fdata", dir);
-	(void)snprintf(b->next, sizeof b->next, "%s/fdata-new", dir);
+	(void)snprintf(b->dir, sizeof b->dir, "%s", dir); /* shorter than that */
+	b->corosync_dir = corosync_dir;
 	for (uint32_t i = 0; rc == 0 && i < n; i++) {
 		cn_assert(strlen(sources[i].name) < 16); /* a chunk has room for it */
 		b->source[i].pub = sources[i];

@@ -27,6 +27,7 @@ struct cn_blackbox_source {
  * Prepares a file "blackbox-<node>", without creating it.
  *
  * @param dir     directory, which exists
+ * @param corosync_dir static; each dump makes the link "fdata" there too. NULL: none
  * @param node    own node id
  * @param sources [n]
  * @param n       at most CN_BLACKBOX_SOURCES
@@ -34,7 +35,7 @@ struct cn_blackbox_source {
  * @return 0; -ENOMEM, -ENAMETOOLONG
  * @role control, at start
  */
-CN_MUST_CHECK int cn_blackbox_open(const char *dir, uint32_t node,
+CN_MUST_CHECK int cn_blackbox_open(const char *dir, const char *corosync_dir, uint32_t node,
 	const struct cn_blackbox_source *sources, uint32_t n, struct cn_blackbox **ret);
 
 /** Frees it, and forgets what cn_blackbox_on_crash() was told. NULL is fine. @role control */

@@ -103,7 +103,7 @@ static void link_to(int dir, const char *other, const char *name)
 	}
 }
 
-/** @param current path of the directory in which the node runs */
+/** @param current path of `to` */
 static int import(int from, int to, const char *current, uint32_t nodeid, bool is_for_corosync)
 {
 	char ring_id[32];
@@ -124,9 +124,6 @@ static int import(int from, int to, const char *current, uint32_t nodeid, bool i
 		rc = copy(from, to, starts);
 	}
 	if (rc == 0 && is_higher(from, to, ring_id)) {
-		if (is_for_corosync) {
-			link_to(to, current, "fdata"); /* corosync-blackbox looks only there */
-		}
 		rc = copy(from, to, ring_id);
 	}
 	/* Keys that stayed behind would come back, stale, if the new directory were emptied, or if
@@ -146,9 +143,7 @@ static int transfer(const char *from, const char *to, uint32_t nodeid, bool is_f
 		return 0; /* no daemon of this user has kept state there */
 	}
 	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = to_fd < 0 ? -errno
-			   : import(from_fd, to_fd, is_for_corosync ? from : to, nodeid,
-				     is_for_corosync);
+	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, to, nodeid, is_for_corosync);
 	cn_descriptor_close(&to_fd);
 	(void)close(from_fd);
 	return rc;

@@ -82,10 +82,14 @@ def purge(args, **variables):
         shutil.rmtree(h.path("/var/lib/corosync"))
         h.stop()
         expect_equal("Corosync's files", sorted(os.listdir(h.path("/var/lib/corosync"))),
-                     ["fdata", "ringid_1"])
-        expect_equal("what corosync-blackbox reads", os.readlink(h.path("/var/lib/corosync/fdata")),
-                     "/var/lib/coronet/fdata")
+                     ["ringid_1"])
         expect(h.ring_id("/var/lib/corosync") >= ring, "Corosync would reuse a ring id")
+        h.resumes(ring)
+        h.run(1, [f"{args.build}/apps/corosync-tools/corosync-cmapctl", "-s",
+                  "runtime.blackbox.dump_flight_data", "str", "now"])
+        vsrun.wait_for(h.path("/var/lib/corosync/fdata").is_symlink, 60, "no link to the dump")
+        expect_equal("what corosync-blackbox reads", os.readlink(h.path("/var/lib/corosync/fdata")),
+                     "/var/lib/coronet/blackbox-1")
 
 
 def back_and_forth(args):

@@ -46,7 +46,7 @@ static int setup(void **state)
 		rec[i] = cn_recorder_init(aligned_alloc(CN_CACHE_LINE, cn_recorder_size(CAP)), CAP);
 		sources[i].recorder = rec[i];
 	}
-	return cn_blackbox_open(dir, 7, sources, 2, &box);
+	return cn_blackbox_open(dir, NULL, 7, sources, 2, &box);
 }
 
 static const char *link_path(void)
@@ -197,7 +197,7 @@ static void blackbox_write__no_directory__error(void **state)
 	struct cn_blackbox_source s = {"poll", rec[0], CAP};
 
 	(void)state;
-	assert_int_equal(cn_blackbox_open("/nonexistent", 1, &s, 1, &lost), 0);
+	assert_int_equal(cn_blackbox_open("/nonexistent", NULL, 1, &s, 1, &lost), 0);
 	assert_int_equal(cn_blackbox_write(lost), -ENOENT);
 	cn_blackbox_close(lost);
 	cn_blackbox_close(NULL);

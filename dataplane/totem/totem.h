@@ -234,8 +234,8 @@ void cn_totem_stay(struct cn_totem *t, cn_ns time);
  * says. It is CN_NEVER at first. @role owner of t */
 void cn_totem_limit_hold(struct cn_totem *t, cn_ns time);
 
-/** Whether an unanswered hand-over also goes around the ring, which releases up to 0.4.0 do not
- * know. It is false at first. @role owner of t */
+/** Whether an unanswered hand-over also goes around the ring, as it must where a ring
+ * outlives a broken path. It is false at first. @role owner of t */
 void cn_totem_relay(struct cn_totem *t, bool relays);
 
 /** Tells congestion control what the clients send; light traffic at first. @role owner of t */

@@ -2,7 +2,8 @@
 /*
  * Uses libcmap, libcoronet, libcfg, libquorum, libvotequorum and libsam and checks the answers and
  * callbacks. test_programs.py builds it against the last release and runs it on node 1 of a
- * one-node cluster with votequorum. The release's every_call.c covers libcpg and libcorosync_common.
+ * one-node cluster with votequorum. The release's every_call.c covers libcpg and
+ * libcorosync_common.
  *
  * Exit status 0: all as expected; 1: the first difference is printed.
  */

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Each kind of DPDK's virtual devices that the last release started starts today, from the same file.
+"""Each of DPDK's virtual devices that the last release started starts today, from the same file.
 Those on the node's interface also form a ring with a node on kernel sockets.
 
 With --full the release runs too.

@@ -656,21 +656,6 @@ static void the_sequencer_follows_a_sole_writer(void **state)
 	assert_sequencer(d, c);
 }
 
-static void a_replaced_group_ends_without_reports(void **state)
-{
-	(void)state;
-	begin_direct();
-	write_some(a, 1, 8);
-	bed.loses_reports = true;
-	cn_bed_stop(a);
-	cn_bed_run(0);
-	cn_bed_recover(a, UINT32_MAX);
-	start(a);
-	cn_bed_run(CN_SEC(2));
-	assert_reason(a, NONE);
-	assert_reason(b, OTHER_GROUP);
-}
-
 static uint32_t n_direct_proposals;
 
 static void count_direct_proposal(const void *data, size_t len)
@@ -796,7 +781,6 @@ int main(int argc, char **argv)
 		DIRECT(a_sequencer_that_stops_hands_over),
 		DIRECT(a_resigned_sequencer_is_missed_when_it_leaves),
 		DIRECT(the_sequencer_follows_a_sole_writer),
-		DIRECT(a_replaced_group_ends_without_reports),
 		DIRECT(epochs_are_ordered_while_a_replica_lacks_datagrams),
 		DIRECT(epochs_are_ordered_while_datagrams_do_not_pass),
 		DIRECT(a_lasting_fallback_is_said_and_seldom_retried),

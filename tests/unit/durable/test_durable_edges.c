@@ -128,6 +128,21 @@ static void a_replaced_group_ends(void **state)
 	assert_reason(b, OTHER_GROUP);
 }
 
+static void a_replaced_group_ends_without_reports(void **state)
+{
+	(void)state;
+	begin(3);
+	write_some(a, 1, 8);
+	bed.loses_reports = true;
+	cn_bed_stop(a);
+	cn_bed_run(0);
+	cn_bed_recover(a, UINT32_MAX);
+	start(a);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(a, NONE);
+	assert_reason(b, OTHER_GROUP);
+}
+
 static void a_new_group_is_no_ancestor_of_an_earlier_one(void **state)
 {
 	(void)state;
@@ -567,6 +582,7 @@ int main(int argc, char **argv)
 		TEST(empty_directories_found_nothing_beside_a_known_group),
 		TEST(two_groups_under_one_name_are_a_warning),
 		TEST(a_replaced_group_ends),
+		DIRECT(a_replaced_group_ends_without_reports),
 		TEST(a_new_group_is_no_ancestor_of_an_earlier_one),
 		TEST(members_that_keep_joining_do_not_stop_a_sole_voter),
 		TEST(a_creation_beside_a_working_group_ends),

@@ -5,6 +5,12 @@
 #include "dataplane/sync/sync.h"
 #include "rings/base/release.h"
 
+#include <stdio.h>
+#include <string.h>
+
+/** The text for a member that names no release. No other is longer. */
+#define UNNAMED "Coronet 0.9.0 or earlier"
+
 enum age {
 	AGE_ACCEPTED,
 	AGE_OPEN, /**< its heartbeats have yet to tell */
@@ -25,11 +31,7 @@ void cn_releases_announced(struct cn_releases *r, uint32_t node, const struct cn
 	for (struct cn_releases_member *m = r->member; m < r->member + r->n; m++) {
 		if (m->id == node) {
 			m->features = a->features;
-			m->release = (struct cn_status_release){
-				.kind = a->release != 0 ? CN_STATUS_RELEASE_NAMED
-							: CN_STATUS_RELEASE_UNNAMED,
-				.number = a->release,
-				.oldest = a->oldest};
+			m->release = a->release;
 		}
 	}
 }
@@ -62,11 +64,9 @@ static enum age age_by_heartbeat(
 static enum age age_of(const struct cn_releases *r, const struct cn_snapshot *snap,
 	const struct cn_releases_member *m)
 {
-	if (m->release.kind == CN_STATUS_RELEASE_NAMED) {
-		return m->release.number < CN_RELEASE_OLDEST ? AGE_TOO_OLD : AGE_ACCEPTED;
-	}
-	if (m->release.kind != CN_STATUS_RELEASE_UNNAMED) {
-		return AGE_ACCEPTED;
+	if (m->release != 0 || m->features == 0) {
+		return m->release != 0 && m->release < CN_RELEASE_OLDEST ? AGE_TOO_OLD
+									 : AGE_ACCEPTED;
 	}
 	if ((m->features & CN_SYNC_FEATURES_ALWAYS) != CN_SYNC_FEATURES_ALWAYS) {
 		return AGE_TOO_OLD;
@@ -80,8 +80,7 @@ static bool is_killer(const struct cn_releases *r, uint32_t me)
 {
 	const struct cn_releases_member *m = r->member;
 
-	while (m->id != me && (m->release.kind != CN_STATUS_RELEASE_NAMED ||
-				      m->release.number < CN_RELEASE_OLDEST)) {
+	while (m->id != me && m->release < CN_RELEASE_OLDEST) {
 		m++;
 	}
 	return m->id == me;
@@ -104,17 +103,17 @@ enum cn_releases_action cn_releases_check(struct cn_releases *r, const struct cn
 		return CN_RELEASES_NONE;
 	}
 	for (struct cn_releases_member *m = r->member; m < r->member + r->n; m++) {
-		const enum age age = age_of(r, snap, m);
+		const enum age age = m->is_refused ? AGE_OPEN : age_of(r, snap, m);
 
 		if (age == AGE_TOO_OLD) {
-			m->release.kind = CN_STATUS_RELEASE_TOO_OLD;
+			m->is_refused = true;
 			*ret_node = m->id;
 			if (!r->is_established) {
 				return CN_RELEASES_EXIT;
 			}
 			return is_killer(r, s->node_id) ? CN_RELEASES_KILL : CN_RELEASES_WAIT;
 		}
-		all_accepted &= age == AGE_ACCEPTED && m->release.kind != CN_STATUS_RELEASE_TOO_OLD;
+		all_accepted &= age == AGE_ACCEPTED;
 	}
 	r->is_established |= all_accepted && is_synchronised(r, s) && is_the_cluster(r, s);
 	return CN_RELEASES_NONE;
@@ -122,10 +121,21 @@ enum cn_releases_action cn_releases_check(struct cn_releases *r, const struct cn
 
 void cn_releases_collect(const struct cn_releases *r, struct cn_status *s)
 {
+	char text[CN_NODES_MAX * sizeof UNNAMED ","] = "";
+	char *end = text;
+
 	for (uint32_t i = 0; i < r->n && s->ring_seq == r->ring_seq; i++) {
-		s->release[i] = r->member[i].release;
-		if (s->release[i].kind == CN_STATUS_RELEASE_UNKNOWN && s->window_size != 0) {
-			s->release[i].kind = CN_STATUS_RELEASE_COROSYNC;
+		const struct cn_releases_member *m = &r->member[i];
+
+		if (m->release != 0) {
+			end += sprintf(
+				end, "Coronet " CN_RELEASE_FORMAT, CN_RELEASE_ARGS(m->release));
+		} else if (m->features != 0) {
+			end = stpcpy(end, UNNAMED);
+		} else if (s->window_size != 0) { /* all announcements have come */
+			end = stpcpy(end, "Corosync");
 		}
+		end = stpcpy(end, ",");
 	}
+	s->releases = cn_status_add_str(s, text);
 }

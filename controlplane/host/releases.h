@@ -23,8 +23,9 @@ struct cn_releases {
 	uint32_t n;
 	struct cn_releases_member {
 		uint32_t id;
-		uint64_t features;
-		struct cn_status_release release;
+		uint32_t release;  /**< 0: it has named none */
+		uint64_t features; /**< 0: it has announced nothing */
+		bool is_refused;
 	} member[CN_NODES_MAX]; /**< [n] by ascending id */
 };
 
@@ -53,7 +54,7 @@ void cn_releases_announced(struct cn_releases *r, uint32_t node, const struct cn
 enum cn_releases_action cn_releases_check(struct cn_releases *r, const struct cn_snapshot *snap,
 	const struct cn_status *s, uint32_t *ret_node);
 
-/** Fills s->release, if s is of the same ring. @role control */
+/** Fills s->releases, if s is of the same ring. @role control */
 void cn_releases_collect(const struct cn_releases *r, struct cn_status *s);
 
 #endif

@@ -109,7 +109,8 @@ static void watch(struct cn_group_watch *w, const struct cn_group_record *r, str
 	} else if (w->trusted_from == CN_NEVER && s->state == CN_STATE_OPERATIONAL) {
 		w->trusted_from = s->written_ns + CN_REPLICA_REPORT_STALE;
 	}
-	w->is_absent = !runs && s->written_ns >= w->trusted_from && s->replicas.n_omitted == 0;
+	w->is_absent = !runs && s->written_ns >= w->trusted_from && s->replicas.is_listed != 0 &&
+		       s->replicas.n_omitted == 0;
 	if (w->is_absent) {
 		add_absent(s, r);
 	}

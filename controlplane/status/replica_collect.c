@@ -97,5 +97,6 @@ static void add(void *env, const struct cn_known_replica *known)
 
 void cn_replica_collect(const struct cn_loader *engines, struct cn_status *s)
 {
+	s->replicas.is_listed = cn_loader_find(engines, CN_SERVICE_CPG) != NULL;
 	cn_loader_replicas(engines, add, &(struct collector){.s = s});
 }

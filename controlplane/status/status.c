@@ -141,11 +141,6 @@ const char *cn_status_check(const struct cn_status *s)
 			return "gcm";
 		}
 	}
-	for (uint32_t i = 0; i < CN_NODES_MAX; i++) {
-		if (s->release[i].kind >= CN_STATUS_RELEASE_N) {
-			return "release";
-		}
-	}
 	for (uint32_t i = 0; i < s->n_engines; i++) {
 		if (s->engine[i].on_data_plane > 1 || s->engine[i].is_configured > 1) {
 			return "engine";

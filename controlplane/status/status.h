@@ -107,22 +107,6 @@ struct cn_status_file {
 	uint64_t has_changed;         /**< not the daemon's: cn_diagnose_file_compare() sets it */
 };
 
-/** What a member has announced in this ring. */
-enum cn_status_release_kind {
-	CN_STATUS_RELEASE_UNKNOWN,  /**< nothing yet */
-	CN_STATUS_RELEASE_COROSYNC, /**< nothing at all */
-	CN_STATUS_RELEASE_UNNAMED,  /**< features, but no release */
-	CN_STATUS_RELEASE_NAMED,
-	CN_STATUS_RELEASE_TOO_OLD, /**< it is being refused */
-	CN_STATUS_RELEASE_N
-};
-
-struct cn_status_release {
-	uint32_t kind;   /**< enum cn_status_release_kind */
-	uint32_t number; /**< CN_RELEASE(); 0: it has named none */
-	uint32_t oldest; /**< the oldest release that it accepts; likewise */
-};
-
 struct cn_status_engine {
 	uint32_t service;
 	uint32_t on_data_plane;
@@ -243,9 +227,8 @@ struct cn_status {
 	uint32_t unused;            /**< 0; it keeps the offsets of the fields below */
 
 	struct cn_status_fallback fallback[CN_STATUS_LINKS];
-	uint32_t padding;
-
-	struct cn_status_release release[CN_NODES_MAX]; /**< indexed as `members` */
+	/** What each of `members` runs, and a comma; see cn_status_text_release(). */
+	struct cn_status_str releases;
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

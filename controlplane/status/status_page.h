@@ -26,7 +26,7 @@
 /** The size of the struct in the oldest release that is read. */
 #define CN_STATUS_SIZE_MIN 2825064u
 
-_Static_assert(offsetof(struct cn_status, release) == CN_STATUS_SIZE_MIN,
+_Static_assert(offsetof(struct cn_status, releases) + sizeof(uint32_t) == CN_STATUS_SIZE_MIN,
 	"append new fields, or raise CN_STATUS_VERSION");
 
 /** The page. All up to status.size is the same in every version. */

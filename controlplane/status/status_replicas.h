@@ -66,7 +66,7 @@ struct cn_status_sections {
 };
 
 struct cn_status_replicas {
-	uint32_t padding;
+	uint32_t is_listed; /**< 0: this daemon lacks the cpg engine, and knows of no replica */
 	uint32_t n;
 	uint32_t n_omitted; /**< those of the groups that did not fit */
 	uint32_t n_voters;

@@ -13,7 +13,5 @@
 
 /** The oldest release from which a cluster upgrades to this one node by node. */
 #define CN_RELEASE_OLDEST CN_RELEASE(0, 9, 0)
-/** The last release whose nodes do not announce it. */
-#define CN_RELEASE_LAST_UNNAMED "0.9.0"
 
 #endif

@@ -88,7 +88,7 @@ def forms(args):
         vsrun.wait_for(lambda: coronet(run, "members").count(f"  Coronet {release}\n") == 3, 20,
                        "the members' releases are not shown")
         member = json.loads(coronet(run, "status", "--json"))["member"][1]
-        if (member["daemon"], member["release"]) != ("coronet", release):
+        if member["release"] != f"Coronet {release}":
             raise vsrun.Failed(f"member: {member}")
         vsrun.wait_for(lambda: re.search(r"^srp.msg_delivered [1-9]", coronet(run, "stats"), re.M),
                        20, "no message is counted")

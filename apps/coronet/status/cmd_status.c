@@ -90,7 +90,7 @@ int cn_cmd_members(int argc, char **argv)
 	int rc = cn_args_end_at(argc, argv, 1) ? read_status(argv[0]) : CN_CMD_USAGE;
 
 	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.members.n; i++) {
-		const struct cn_phrase release = cn_status_text_release(&status.release[i]);
+		const struct cn_phrase release = cn_status_text_release(&status, i);
 
 		(void)printf("%s%s%s\n", cn_status_text_member(&status, status.members.id[i]).text,
 			release.text[0] != '\0' ? "  " : "", release.text);

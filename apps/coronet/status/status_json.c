@@ -10,7 +10,6 @@
 #include "apps/coronet/status/matrix_output.h"
 #include "apps/coronet/status/status_text.h"
 #include "controlplane/membership/membership.h"
-#include "rings/base/release.h"
 #include "rings/base/time.h"
 
 static void set_flag(json_t *object, const char *key, bool value)
@@ -243,16 +242,6 @@ static void add_links(json_t *links, const struct cn_status *s, const struct cn_
 	}
 }
 
-static void set_release(json_t *entry, const char *key, uint32_t number)
-{
-	struct cn_phrase p = {0};
-
-	if (number != 0) {
-		cn_phrase_append(&p, CN_RELEASE_FORMAT, CN_RELEASE_ARGS(number));
-		cn_json_set_string(entry, key, p.text);
-	}
-}
-
 static void add_nodes(json_t *doc, const struct cn_status *s)
 {
 	json_t *members = set_child(doc, "member", json_array());
@@ -260,16 +249,13 @@ static void add_nodes(json_t *doc, const struct cn_status *s)
 	json_t *missing = set_child(doc, "missing", json_array());
 
 	for (uint32_t i = 0; i < s->members.n; i++) {
-		const struct cn_status_release *r = &s->release[i];
+		const struct cn_phrase release = cn_status_text_release(s, i);
 		json_t *entry = add_node(members, s, s->members.id[i]);
 
 		set_flag(entry, "local", s->members.id[i] == s->node_id);
-		if (r->kind != CN_STATUS_RELEASE_UNKNOWN) {
-			cn_json_set_string(entry, "daemon",
-				r->kind == CN_STATUS_RELEASE_COROSYNC ? "corosync" : "coronet");
+		if (release.text[0] != '\0') {
+			cn_json_set_string(entry, "release", release.text);
 		}
-		set_release(entry, "release", r->number);
-		set_release(entry, "oldest_accepted", r->oldest);
 	}
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		add_links(links, s, n);

@@ -10,11 +10,11 @@
 #include "apps/coronet/status/matrix_output.h"
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
-#include "rings/base/release.h"
 #include "rings/base/time.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <string.h>
 
 /** Nodes that a phrase or a folded list names; the others are counted, or given as ranges. */
 #define NODES_NAMED 8u
@@ -244,19 +244,15 @@ struct cn_phrase cn_status_text_member(const struct cn_status *s, uint32_t id)
 	return p;
 }
 
-struct cn_phrase cn_status_text_release(const struct cn_status_release *r)
+struct cn_phrase cn_status_text_release(const struct cn_status *s, uint32_t i)
 {
-	static const char *const kinds[CN_STATUS_RELEASE_N] = {[CN_STATUS_RELEASE_UNKNOWN] = "",
-		[CN_STATUS_RELEASE_COROSYNC] = "Corosync",
-		[CN_STATUS_RELEASE_UNNAMED] = ("Coronet " CN_RELEASE_LAST_UNNAMED " or earlier"),
-		[CN_STATUS_RELEASE_NAMED] = "Coronet",
-		[CN_STATUS_RELEASE_TOO_OLD] = "Coronet, too old"};
+	const char *text = cn_status_str(s, s->releases);
 	struct cn_phrase p = {0};
 
-	cn_phrase_append(&p, "%s", kinds[r->kind]);
-	if (r->number != 0) {
-		cn_phrase_append(&p, " " CN_RELEASE_FORMAT, CN_RELEASE_ARGS(r->number));
+	for (; i != 0 && *text != '\0'; text++) {
+		i -= *text == ',';
 	}
+	cn_phrase_append(&p, "%.*s", (int)strcspn(text, ","), text);
 	return p;
 }
 

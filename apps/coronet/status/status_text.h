@@ -41,9 +41,8 @@ const char *cn_status_text_link(
 struct cn_phrase cn_status_text_ring(const struct cn_status *s);
 /** @return id and name of a member, marked if it is the local node. @role any */
 struct cn_phrase cn_status_text_member(const struct cn_status *s, uint32_t id);
-
-/** @return what a member runs; empty: that is not known. @role any */
-struct cn_phrase cn_status_text_release(const struct cn_status_release *r);
+/** @return what the member with that index runs; empty: that is not known. @role any */
+struct cn_phrase cn_status_text_release(const struct cn_status *s, uint32_t i);
 /** @return name, service, plane and state of an engine. @role any */
 struct cn_phrase cn_status_text_engine(const struct cn_status *s, const struct cn_status_engine *e);
 /** @return the window and what limits it. @role any */

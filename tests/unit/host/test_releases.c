@@ -164,12 +164,12 @@ static void a_silent_member_is_corosync_once_the_ring_is_synchronised(void **sta
 	form(&corosync, &unnamed);
 	s.window_size = 0;
 	cn_releases_collect(&r, &s);
-	assert_int_equal(s.release[0].kind, CN_STATUS_RELEASE_UNKNOWN);
+	assert_string_equal(
+		cn_status_str(&s, s.releases), ",Coronet 0.9.1,Coronet 0.9.0 or earlier,");
 	s.window_size = 50;
 	cn_releases_collect(&r, &s);
-	assert_int_equal(s.release[0].kind, CN_STATUS_RELEASE_COROSYNC);
-	assert_int_equal(s.release[1].number, TODAY);
-	assert_int_equal(s.release[2].kind, CN_STATUS_RELEASE_UNNAMED);
+	assert_string_equal(
+		cn_status_str(&s, s.releases), "Corosync,Coronet 0.9.1,Coronet 0.9.0 or earlier,");
 }
 
 int main(void)

@@ -100,7 +100,7 @@ static void pass(uint32_t seconds)
 		status.quorum = w.quorum;
 		status.members.n = 1;
 		status.n_nodes = 1 + w.n_missing;
-		status.node_id = 1;
+		status.node_id = status.replicas.is_listed = 1;
 		for (size_t g = 0; g < CN_ARRAY_LEN(w.running) && w.running[g].name != NULL; g++) {
 			list(w.running[g]);
 		}

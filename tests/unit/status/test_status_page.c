@@ -93,16 +93,10 @@ static void read__another_version_or_more_fields__refused(void **state)
 	expect_error(sizeof shared, -EPROTO, "use the coronet that came with the running daemon");
 }
 
-static void read__oldest_size__later_fields_are_zero(void **state)
+static void read__smaller_than_the_oldest__refused(void **state)
 {
 	(void)state;
 	cn_status_page_write(page, &status);
-	page->status.size = CN_STATUS_SIZE_MIN;
-	memset((char *)&page->status + CN_STATUS_SIZE_MIN, 0xff, sizeof got - CN_STATUS_SIZE_MIN);
-	assert_int_equal(read_page(sizeof *page), 0);
-	for (size_t i = CN_STATUS_SIZE_MIN; i < sizeof got; i++) {
-		assert_int_equal(((char *)&got)[i], 0);
-	}
 	page->status.size = CN_STATUS_SIZE_MIN - 8;
 	expect_error(sizeof *page, -EPROTO, "use the coronet that came with the running daemon");
 }
@@ -248,7 +242,7 @@ int main(void)
 		CASE(read__written__the_same_status),
 		CASE(read__unwritten_or_being_written__try_again),
 		CASE(read__another_version_or_more_fields__refused),
-		CASE(read__oldest_size__later_fields_are_zero),
+		CASE(read__smaller_than_the_oldest__refused),
 		CASE(read__foreign_page_or_none__says_so),
 		CASE(read__field_out_of_range__named),
 		CASE(add_str__no_space__counted_and_shown_as_question_mark),

@@ -17,7 +17,7 @@ static bool is_up_to_date(const struct cn_totem *t)
 }
 
 /**
- * May a SAFE message be offered? Not to a holder of an older release, which would number it as
+ * May a SAFE message be offered? Not to a holder without that feature, which would number it as
  * AGREED. Nor if more messages wait: an offer carries only the first, so the others would need a
  * second round of acknowledgements.
  */

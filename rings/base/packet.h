@@ -2,7 +2,7 @@
 /*
  * The table of all packet types, and the function that classifies a frame by it. Corosync has six
  * types. Each packet that Coronet adds is a HOLD CANCEL with a body, told apart by its *kind*, the
- * header's `encapsulated` byte: Corosync and older releases ignore it silently, and it needs no
+ * header's `encapsulated` byte: Corosync ignores it silently, and it needs no
  * port of its own. Pure.
  */
 #ifndef CN_PACKET_H

@@ -149,7 +149,7 @@ int cn_replica_cmd_check(const struct cn_replica_args *args)
 			"%s: this group has no members; see coronet groups", args->target);
 	}
 	if (err != CS_OK) {
-		return cn_replica_cmd_fail("%s: the daemon is gone or too old (%s), and the "
+		return cn_replica_cmd_fail("%s: the daemon is gone (%s), and the "
 					   "replicas may or may not have a result; check again",
 			args->target, cs_strerror(err));
 	}

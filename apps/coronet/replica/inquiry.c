@@ -129,7 +129,7 @@ bool cn_replica_cmd_inquire(struct cn_replica_inquiry *inquiry)
 	err = err != CS_OK ? err : pursue(inquiry, group, &echo);
 	(void)coronet_leave(group); /* the end of the process leaves too */
 	if (err != CS_OK) {
-		(void)cn_replica_cmd_fail("%s: the daemon is gone or too old (%s), and the change "
+		(void)cn_replica_cmd_fail("%s: the daemon is gone (%s), and the change "
 					  "may or may not take effect; run the command again",
 			name, cs_strerror(err));
 	} else if (echo != REPLIED) {

@@ -100,8 +100,7 @@ static bool fetch(struct listing *l, uint64_t first, bool ends)
 		}
 	}
 	if (err != CS_OK) {
-		(void)cn_replica_cmd_fail(
-			"%s: the daemon is gone or too old (%s)", name, cs_strerror(err));
+		(void)cn_replica_cmd_fail("%s: the daemon is gone (%s)", name, cs_strerror(err));
 	} else if (l->n_pages == 0) {
 		(void)cn_replica_cmd_fail(
 			l->n_expected == 0 ? "%s: this group has no members; see coronet groups"
@@ -253,7 +252,7 @@ static int as_member(const struct cn_replica_args *args, int (*verb)(struct list
 	/* This member gets all writes too, and must not slow them if it is stopped. */
 	status = cn_group_options(cn_group_get(l.group), CN_GROUP_NO_BACKPRESSURE) == CS_OK
 			 ? verb(&l)
-			 : cn_replica_cmd_fail("%s: the daemon is gone or too old", args->target);
+			 : cn_replica_cmd_fail("%s: the daemon is gone", args->target);
 	(void)coronet_leave(l.group); /* the end of the process leaves too */
 	return status;
 }

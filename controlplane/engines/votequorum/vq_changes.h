@@ -4,7 +4,7 @@
  * report (NODEINFO) carries both numbers, and every member believes it. So a report that was
  * written before a change and is ordered behind it would bring the old number back. The vote of a
  * quorum device causes such a report at any moment. Only the sender acts here, so Corosync nodes
- * and older releases arrive at the same numbers.
+ * arrive at the same numbers.
  */
 #ifndef CN_VQ_CHANGES_H
 #define CN_VQ_CHANGES_H
@@ -13,7 +13,7 @@
 
 struct cn_vq;
 
-/** The node that a repeated change of the expected votes names. Corosync and older releases ignore
+/** The node that a repeated change of the expected votes names. Corosync ignores
  * that field. A node's votes need no such mark, because only that node repeats their change. */
 #define CN_VQ_CHANGES_REPEAT 0u
 

@@ -152,7 +152,7 @@ CN_MUST_CHECK cs_error_t cn_group_watch(struct cn_group *g, int fd);
  * Asks the node whether the shared keys record a durable group of this name, and waits for its
  * control thread. The answer is by keys that are no older than the last regular configuration.
  *
- * @return CS_OK: they do; CS_ERR_NOT_EXIST: they do not, or the daemon is too old to tell;
+ * @return CS_OK: they do; CS_ERR_NOT_EXIST: they do not, or the daemon is of 0.9.0;
  *   CS_ERR_LIBRARY: there is no answer
  * @role owner of g
  */

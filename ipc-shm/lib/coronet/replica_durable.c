@@ -493,11 +493,6 @@ static cs_error_t prepare_group(const struct replica *r)
 						     CN_GROUP_NO_BACKPRESSURE | CN_GROUP_REPORTS |
 						     CN_GROUP_DIRECT);
 
-	if (err == CS_ERR_NOT_SUPPORTED) {
-		return cn_replica_refuse(g, err,
-			"The daemon of this node is too old for durable replicas. Upgrade it, and "
-			"restart it.");
-	}
 	return err == CS_OK ? cn_group_watch(g, r->alarm.fd) : err;
 }
 

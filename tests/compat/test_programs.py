@@ -107,8 +107,8 @@ def programs(built_against, libraries, daemon):
 
 
 def other_command(args):
-    """Between a package upgrade and the restart, `coronet` meets the other version's daemon. It may
-    refuse with a message, but it must not crash or give a wrong answer."""
+    """Between a package upgrade and the restart, `coronet` meets the other version's daemon, and
+    gives the right answer."""
     for command, daemon in ((args.new, args.old), (args.old, args.new)):
         with netns.Cluster(dict.fromkeys((1, 2), daemon.kind()), extra=release.VOTEQUORUM) as c:
             def ask(tree, what):

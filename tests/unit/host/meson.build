@@ -26,7 +26,7 @@ test('host_realtime', executable('test_realtime', 'test_realtime.c', realtime_sr
 test('host_patience', executable('test_patience', 'test_patience.c',
   dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_releases', executable('test_releases', 'test_releases.c', releases_src,
-  dependencies: [dep_unit, dep_rings]), suite: 'unit')
+  dependencies: [dep_unit, dep_rings, dep_status]), suite: 'unit')
 test('host_control_watch', executable('test_control_watch', 'test_control_watch.c',
   dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_pulse', executable('test_pulse', 'test_pulse.c',

@@ -44,6 +44,7 @@ class Baseline:
         self.path = path
         try:
             results = json.loads(Path(path).read_bytes())
+            results.setdefault("beside_flood", [])  # the first format lacks it
             self.started, self.conditions = str(results["started"]), conditions(results)
             self.rows = {identity(results, section, row): figures(row)
                          for section in IDENTITY for row in results[section]}

@@ -136,6 +136,7 @@ def one_host_and_baseline(args):
         before = lab.results()[0]
         token = before["hosts"]["n1"]["settings"]["totem.token"]
         before["hosts"]["n1"]["settings"]["totem.token"] = "77"
+        del before["beside_flood"]  # as in the first format
         (lab.dir / "before.json").write_text(json.dumps(before))
         lab.ends(lab.start(*BRIEF, "--sizes=64,1K", "--no-durable",
                            f"--baseline={lab.dir}/before.json"),

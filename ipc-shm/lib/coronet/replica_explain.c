@@ -425,8 +425,9 @@ void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable
 	} else if (status->conflict.place == CN_VERSION_OF_PEER) {
 		add(t,
 			"The replica in process %" PRIu32 " on node %" PRIu32
-			" runs a Coronet that is too old. Upgrade all nodes and programs to 0.9.0 "
-			"first, or stop all nodes and upgrade them together.",
+			" runs a Coronet that is too old. Stop it. Upgrade its group through "
+			"0.9.0, "
+			"or stop all nodes and upgrade them together.",
 			status->conflict.peer.pid, status->conflict.peer.node);
 	} else if (r->config.directory != NULL) {
 		/* A warning says all about CORONET_REASON_DIFFERS. */

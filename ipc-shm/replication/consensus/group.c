@@ -149,10 +149,11 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		return false;
 	}
 	/*
-	 * Such a peer lacks rules that this replica relies on. Ignoring it is not safe either,
-	 * because all replicas must decide an election from the same answers.
+	 * A replica does not begin to serve beside a peer that is too old. One that has been ready
+	 * goes on, or a stray process would end the whole group. It must not ignore that peer: all
+	 * replicas decide an election from the same answers.
 	 */
-	if ((header->flags & CN_DURABLE_REQUIRED) != CN_DURABLE_REQUIRED) {
+	if ((header->flags & CN_DURABLE_REQUIRED) != CN_DURABLE_REQUIRED && d->window.epoch == 0) {
 		d->versions.conflict =
 			(struct cn_version_conflict){.place = CN_VERSION_OF_PEER, .peer = sender};
 		cn_durable_fail(d, CORONET_REASON_VERSION, "");

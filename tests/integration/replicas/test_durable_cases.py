@@ -255,23 +255,30 @@ def intruders(g):
 
 
 def too_old(kind, message, **settings):
-    """A part in which a member speaks as a replica whose library is too old."""
+    """A part in which a member speaks as a replica whose library is too old. A durable replica
+    ends only if it has not been ready yet."""
     def part(args):
         with Ledgers(args, **settings) as g:
             g.start()
             g.whole()
             peer = layerrun.member(args.build, g.cluster, 2, group="ledger")
             layerrun.reaches(peer, members=4)
-            peer.ask(f"raw {kind} {' '.join(map(str, message))}")
+            words = f"raw {kind} {' '.join(map(str, message))}"
+            peer.ask(words)
+            if g.durable:
+                g.working()
+                g.kill(*g.nodes)
+                g.start(1)
+                vsrun.wait_for(lambda: (peer.ask(words), g.running[1].process.poll())[1], 60,
+                               "a replica that starts does not end")
             for node, console in g.running.items():
                 expect_equal("the exit status", console.process.wait(60), 1)
                 said = g.errors(node).splitlines()[-1]
                 expect(all(words in said for words in (
-                    "CS_ERR_VERSION", "on node 2", "to 0.9.0 first, or stop all nodes")), said)
+                    "CS_ERR_VERSION", "on node 2", "through 0.9.0, or stop all nodes")), said)
             peer.kill()
             if g.durable:
-                for node in g.nodes:
-                    g.running.pop(node).kill()
+                g.running.pop(1).kill()
                 g.start()
                 g.whole()
                 return g.verdict()

@@ -549,23 +549,23 @@ static void a_clone_ends_whatever_its_clock(void **state)
 	assert_reason(b, NONE);
 }
 
-static void a_peer_that_is_too_old_ends_the_replica(void **state)
+static void a_peer_that_is_too_old_ends_only_newcomers(void **state)
 {
 	(void)state;
 	begin(3);
 	cn_bed_stop(c);
 	c->omitted_flags = 32;
 	start(c);
-	for (struct cn_bed_replica *r = a; r <= b; r++) {
-		assert_int_equal(cn_durable_error(r->d), CS_ERR_VERSION);
-		assert_reason(r, VERSION);
-		assert_int_equal(cn_bed_status(r).conflict.place, CN_VERSION_OF_PEER);
-		assert_int_equal(cn_bed_status(r).conflict.peer.node, c->self.node);
-		cn_bed_stop(r);
-	}
+	assert_reason(a, NONE);
+	assert_reason(b, NONE);
+	cn_bed_stop(b);
+	start(b);
+	assert_int_equal(cn_durable_error(b->d), CS_ERR_VERSION);
+	assert_int_equal(cn_bed_status(b).conflict.place, CN_VERSION_OF_PEER);
+	assert_int_equal(cn_bed_status(b).conflict.peer.node, c->self.node);
+	cn_bed_stop(b);
 	/* The end is like a crash, so the group goes on without that peer. */
 	cn_bed_stop(c);
-	start(a);
 	start(b);
 	write_some(a, 1, 8);
 	assert_int_equal(b->n_applied, 11);
@@ -604,7 +604,7 @@ int main(int argc, char **argv)
 		TEST(a_refused_snapshot_is_a_warning),
 		TEST(one_wrong_clock_decides_nothing),
 		TEST(a_clone_ends_whatever_its_clock),
-		TEST(a_peer_that_is_too_old_ends_the_replica),
+		TEST(a_peer_that_is_too_old_ends_only_newcomers),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

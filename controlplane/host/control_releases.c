@@ -50,7 +50,6 @@ void cn_control_releases_check(struct cn_control *c)
 	}
 }
 
-/* Announcements precede the votes, so a node that exits has no clients left to tell of quorum. */
 enum cn_verdict cn_control_releases_announced(struct cn_control *c, const struct cn_svc_msg *m)
 {
 	struct cn_announce a;
@@ -58,10 +57,6 @@ enum cn_verdict cn_control_releases_announced(struct cn_control *c, const struct
 
 	if (v == CN_OK) {
 		cn_releases_announced(&c->releases, m->node, &a);
-	}
-	if (v == CN_OK && a.release < CN_RELEASE_OLDEST) {
-		c->report.snapshot = cn_snapshots_latest(c->planes.snapshots);
-		cn_control_releases_check(c);
 	}
 	return v;
 }

@@ -44,7 +44,7 @@ static bool is_synchronised(const struct cn_releases *r, const struct cn_status 
 }
 
 /** A heartbeat may be that of the member's previous daemon, from before its upgrade. So only one
- * from this ring gets a member killed. */
+ * from this ring counts. */
 static enum age age_by_heartbeat(
 	const struct cn_releases *r, const struct cn_snapshot *snap, uint32_t id)
 {
@@ -54,11 +54,8 @@ static enum age age_by_heartbeat(
 	if (idx == snap->n || node->state == CN_NODE_CLASSIC || node->head.grants_patience) {
 		return AGE_ACCEPTED;
 	}
-	if (node->state != CN_NODE_HEARD ||
-		(r->is_established && node->head.ring.seq != r->ring_seq)) {
-		return AGE_OPEN;
-	}
-	return AGE_TOO_OLD;
+	return node->state == CN_NODE_HEARD && node->head.ring.seq == r->ring_seq ? AGE_TOO_OLD
+										  : AGE_OPEN;
 }
 
 static enum age age_of(const struct cn_releases *r, const struct cn_snapshot *snap,
@@ -94,29 +91,37 @@ static bool is_the_cluster(const struct cn_releases *r, const struct cn_status *
 							: s->quorum == CN_STATUS_QUORUM_YES);
 }
 
+/** Whether the cluster runs without this node, and would not without its old members. */
+static bool must_exit(const struct cn_releases *r, const struct cn_status *s, uint32_t n_accepted)
+{
+	return !r->is_established && 2 * (r->n - 1) >= s->n_nodes && 2 * n_accepted <= s->n_nodes;
+}
+
 enum cn_releases_action cn_releases_check(struct cn_releases *r, const struct cn_snapshot *snap,
 	const struct cn_status *s, uint32_t *ret_node)
 {
-	bool all_accepted = true;
+	struct cn_releases_member *old = NULL;
+	uint32_t n_accepted = 0;
 
-	if (r->is_established && !is_synchronised(r, s)) {
+	if (!is_synchronised(r, s)) {
 		return CN_RELEASES_NONE;
 	}
 	for (struct cn_releases_member *m = r->member; m < r->member + r->n; m++) {
 		const enum age age = m->is_refused ? AGE_OPEN : age_of(r, snap, m);
 
-		if (age == AGE_TOO_OLD) {
-			m->is_refused = true;
-			*ret_node = m->id;
-			if (!r->is_established) {
-				return CN_RELEASES_EXIT;
-			}
-			return is_killer(r, s->node_id) ? CN_RELEASES_KILL : CN_RELEASES_WAIT;
-		}
-		all_accepted &= age == AGE_ACCEPTED;
+		n_accepted += age == AGE_ACCEPTED;
+		old = age == AGE_TOO_OLD ? m : old;
 	}
-	r->is_established |= all_accepted && is_synchronised(r, s) && is_the_cluster(r, s);
-	return CN_RELEASES_NONE;
+	r->is_established |= n_accepted == r->n && is_the_cluster(r, s);
+	if (old == NULL) {
+		return CN_RELEASES_NONE;
+	}
+	old->is_refused = true;
+	*ret_node = old->id;
+	if (must_exit(r, s, n_accepted)) {
+		return CN_RELEASES_EXIT;
+	}
+	return is_killer(r, s->node_id) ? CN_RELEASES_KILL : CN_RELEASES_WAIT;
 }
 
 void cn_releases_collect(const struct cn_releases *r, struct cn_status *s)

@@ -6,9 +6,9 @@
  * release, or its announcement or heartbeats lack something that every accepted release sends with
  * any settings. Corosync announces nothing, and is never refused.
  *
- * The side that was there first stays. A node is *established* once it has had quorum in a ring
- * with others, none of them too old. Until then it exits when it meets such a daemon, and from then
- * on it tells that daemon to end.
+ * The side that runs the cluster stays. A node is *established* once it has had quorum in a ring
+ * with others, none of them too old. Until then it exits if the cluster needs its old members, and
+ * does not need this node. In all other cases the old daemon is told to end.
  */
 #ifndef CN_RELEASES_H
 #define CN_RELEASES_H

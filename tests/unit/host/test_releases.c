@@ -106,14 +106,20 @@ static void without_evidence_nobody_is_refused(void **state)
 	}
 }
 
-static void a_newcomer_exits_before_the_votes_are_counted(void **state)
+static void a_newcomer_exits_only_if_the_cluster_needs_the_old_members(void **state)
 {
 	for (size_t i = 0; i < CN_ARRAY_LEN(too_old); i++) {
 		reset(state);
-		form(&unnamed, &too_old[i]);
-		s.window_size = 0;
-		snap.node[2].head.ring.seq -= 4;
+		form(&too_old[i], &too_old[i]);
 		assert_int_equal(check(), CN_RELEASES_EXIT);
+		form(&unnamed, &too_old[i]);
+		assert_int_equal(check(), CN_RELEASES_KILL);
+		s.n_nodes = 4; /* two members are no majority */
+		form(&unnamed, &too_old[i]);
+		assert_int_equal(check(), CN_RELEASES_EXIT);
+		s.n_nodes = 5; /* and these two do not run the cluster */
+		form(&too_old[i], &too_old[i]);
+		assert_int_equal(check(), CN_RELEASES_KILL);
 	}
 }
 
@@ -130,6 +136,8 @@ static void one_established_node_kills_once_in_a_ring(void **state)
 		assert_int_equal(check(), CN_RELEASES_NONE);
 		form(&named, &too_old[i]);
 		assert_int_equal(check(), CN_RELEASES_WAIT);
+		form(&too_old[i], &too_old[i]);
+		assert_int_equal(check(), CN_RELEASES_KILL);
 	}
 }
 
@@ -152,6 +160,7 @@ static void a_minority_or_an_unheard_member_establishes_nobody(void **state)
 	s.n_nodes = 6;
 	establish();
 	s.quorum = CN_STATUS_QUORUM_YES;
+	s.n_nodes = 4;
 	form(&corosync, &(struct peer){ALWAYS, 0, CN_NODE_UNKNOWN, false});
 	assert_int_equal(check(), CN_RELEASES_NONE);
 	snap.node[2].state = CN_NODE_HEARD;
@@ -176,7 +185,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(without_evidence_nobody_is_refused, reset),
-		cmocka_unit_test_setup(a_newcomer_exits_before_the_votes_are_counted, reset),
+		cmocka_unit_test_setup(
+			a_newcomer_exits_only_if_the_cluster_needs_the_old_members, reset),
 		cmocka_unit_test_setup(one_established_node_kills_once_in_a_ring, reset),
 		cmocka_unit_test_setup(a_heartbeat_of_an_earlier_ring_kills_nobody, reset),
 		cmocka_unit_test_setup(a_minority_or_an_unheard_member_establishes_nobody, reset),

@@ -156,7 +156,7 @@ CN_MUST_CHECK bool cn_pack_fill_inner(
 
 /**
  * Makes an *interleaved* packet: whole messages that pass the half-sent one. It looks like any
- * other, so that Corosync accepts it inside a frame of a recovery. Arguments as for
+ * other, so that any member accepts it inside a frame of a recovery. Arguments as for
  * cn_pack_fill().
  *
  * @role owner of tx

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The JSON keys, metrics and cmap keys of the releases are all still there, with their types.
+"""The JSON keys, metrics and cmap keys of the last release are all still there, with their types.
 
 A cluster of each version goes through the same faults, because many keys appear only then. What
 the release shows in each state is what today's version must show in it.

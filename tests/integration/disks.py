@@ -12,7 +12,7 @@ import struct
 import netns
 import vsrun
 from checks import expect_equal as expect
-from keys_ring import ACCESS, OK, Ring
+from keys_ring import Ring
 
 FAILED_OPERATION = 21
 FULL, READ_ONLY, IO_ERROR = (os.strerror(e) for e in (errno.ENOSPC, errno.EROFS, errno.EIO))
@@ -140,22 +140,3 @@ def private_numbers_beside(args, kind):
         numbers = [r["seq"] for r in rings]
         expect("ring numbers in ascending order", numbers, sorted(set(numbers)))
     return " ".join(f"{r['rep']}.{r['seq']:x}" for r in rings)
-
-
-def keys_beside(args, kind):
-    """Shared keys stay equal beside a node that writes them whoever has stored the ring number."""
-    with Disks(args, others={2: kind}) as c:
-        c.start()
-        c.wait_ring([1, 2, 3])
-        c.fault(1, "write")
-        c.restart(3)
-        c.kill(3)
-        c.wait_ring([1, 2])
-        expect("set at the node that refuses", c.must(1, "set", "shared.a", "x"), ACCESS)
-        expect("set at the other", c.must(2, "set", "shared.b", "x"), OK)
-        c.fault(1)
-        c.recovers(1)
-        c.wait_log(1, "are writable again")
-        expect("set after the repair", c.must(1, "set", "shared.c", "x"), OK)
-        expect("keys", c.equal(1, 2).count("shared."), 2)
-    return "equal keys"

@@ -23,6 +23,8 @@
 /** Corosync's window, and its part of a visit [frames]. */
 #define COROSYNC_WINDOW 50u
 #define COROSYNC_VISIT  17u
+/** A first ring that takes longer counts as a lost member. */
+#define FORMING_MOST CN_SEC(10)
 /** The other flow has so many pieces in the queue. As with TCP they grow, and then fall back. */
 #define FOREIGN_PIECES 32u
 #define FOREIGN_CYCLE  (24u * FOREIGN_PIECES)
@@ -192,6 +194,16 @@ static void flood_alone(struct play *p, uint64_t windows)
 	memcpy(p->flooder, all, sizeof all);
 }
 
+static bool is_formed(const struct cn_sim *s)
+{
+	for (uint32_t i = 0; i < s->opt.n_nodes; i++) {
+		if (s->node[i]->n_members < s->opt.n_nodes || cn_sync_running(s->node[i]->sync)) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /** A fast link carries a whole play between two reviews, so the clients show themselves first. */
 static void form(struct play *p)
 {
@@ -203,6 +215,11 @@ static void form(struct play *p)
 
 	cn_scenario_form(s);
 	cn_scenario_wait(s, 16 * settled);
+	/* At 1 Mbit/s the first ring can take seconds, and a client cannot join before it stands.
+	 */
+	while (!is_formed(s) && s->now < FORMING_MOST) {
+		cn_scenario_wait(s, 16 * settled);
+	}
 	p->sender = cn_scenario_client(s, 1);
 	for (uint32_t i = 0; i < path->n_nodes; i++) {
 		p->flooder[i] =
@@ -240,9 +257,7 @@ static void impair(struct play *p)
 	struct cn_sim *s = p->sim;
 
 	read_trace(p);
-	for (uint32_t i = 0; i < path->n_nodes; i++) {
-		p->lost_member |= s->node[i]->n_members < path->n_nodes;
-	}
+	p->lost_member |= !is_formed(s);
 	p->n_rings = s->node[0]->n_rings;
 	/* A ring that overflows its buffers is chaotic, so no two plays may begin alike. */
 	set_latency(s, path, path->rtt / 2 + cn_rng_below(&p->rng, path->rtt / 64));

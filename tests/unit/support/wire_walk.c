@@ -234,7 +234,10 @@ static enum cn_verdict body_once(const struct cn_pack_body *b, bool foreign, uin
 		return v;
 	}
 	v = cn_sync_wire_announce_decode(b->data, b->len, foreign, &a);
-	*ret_len = v == CN_OK ? cn_sync_wire_announce_encode(&a, dst, CN_WIRE_WALK_MAX) : 0;
+	if (v == CN_OK) {
+		a.version = CN_SYNC_WIRE_ANNOUNCE_VERSION; /* no other is ever written */
+		*ret_len = cn_sync_wire_announce_encode(&a, dst, CN_WIRE_WALK_MAX);
+	}
 	return v;
 }
 

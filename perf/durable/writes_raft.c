@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Debian's libraft, with its libuv backend, as a contender of writes.h. Options: dir, and host (1
- * to 3). The writes between two polls are one batch. The state is empty, and no snapshot is taken.
+ * Debian's libraft, with its libuv backend, as a contender of writes.h. Options: dir, host (1 to
+ * 3), and reads=1 for a barrier in the place of each write: libraft has no other read that cannot
+ * be stale. The writes between two polls are one batch. The state is empty, and no snapshot is
+ * taken.
  */
 #include "apps/bench/writes/writes.h"
 
@@ -18,6 +20,7 @@ static uv_timer_t timer;
 static struct raft server;
 static uint64_t host;
 static unsigned n_applied;
+static bool reads;
 
 static void check(const char *what, int rc)
 {
@@ -51,6 +54,14 @@ static void release(struct raft_apply *request, int status, void *result)
 	check("a write", status);
 }
 
+static void passed(struct raft_barrier *request, int status)
+{
+	free(request);
+	check("a read", status);
+	n_applied++;
+	writes_ended(true);
+}
+
 static void wake(uv_timer_t *t)
 {
 	uv_stop(t->loop);
@@ -68,6 +79,7 @@ void contender_open(void)
 	raft_id leader = 0;
 
 	host = strtoull(writes_option("host", "1"), NULL, 10);
+	reads = writes_option("reads", NULL) != NULL;
 	raft_configuration_init(&members);
 	for (raft_id id = 1; id <= 3; id++) {
 		check("members",
@@ -95,6 +107,11 @@ bool contender_leads(void)
 
 bool contender_write(const void *data, size_t len)
 {
+	if (reads) {
+		check("barrier",
+			raft_barrier(&server, must(malloc(sizeof(struct raft_barrier))), passed));
+		return true;
+	}
 	batch[n_batch] = (struct raft_buffer){.base = must(raft_malloc(len)), .len = len};
 	memcpy(batch[n_batch].base, data, len);
 	memcpy(batch[n_batch++].base, &host, sizeof host);

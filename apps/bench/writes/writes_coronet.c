@@ -2,7 +2,7 @@
 /*
  * A durable replica as a contender of writes.h. Options: dir, group, replicas, no_sync=1, state
  * (what a snapshot has [bytes]; the state itself takes no memory), conf and engines for an
- * embedded node, and listen and key for clients.
+ * embedded node, listen and key for clients, and reads=1 for a read in the place of each write.
  */
 #include "apps/bench/writes/writes.h"
 
@@ -14,6 +14,7 @@
 static coronet_group_t group;
 static struct coronet_node *node; /**< NULL beside a daemon */
 static uint64_t state_len, unread;
+static bool reads;
 /** The option of that name: apply() sleeps for so long over a client's request, and the
  * report has the epoch. */
 static useconds_t apply_us;
@@ -125,6 +126,7 @@ void contender_open(void)
 		.query = query,
 		.apply = apply,
 		.done = done,
+		.readable = done,
 		.snapshot_begin = snapshot_begin,
 		.snapshot_read = snapshot_read,
 		.snapshot_end = snapshot_end,
@@ -132,6 +134,7 @@ void contender_open(void)
 		.restore_chunk = restore_chunk};
 	struct coronet_replica_status status = {0};
 
+	reads = writes_option("reads", NULL) != NULL;
 	state_len = strtoull(writes_option("state", "8"), NULL, 10);
 	apply_us = (useconds_t)strtoul(writes_option("apply_us", "0"), NULL, 10);
 	if (config.replicas == 1) {
@@ -153,7 +156,8 @@ bool contender_leads(void)
 
 bool contender_write(const void *data, size_t len)
 {
-	cs_error_t rc = coronet_replica_write(group, data, len, NULL);
+	cs_error_t rc = reads ? coronet_replica_read(group, NULL)
+			      : coronet_replica_write(group, data, len, NULL);
 
 	check(rc == CS_ERR_TRY_AGAIN ? CS_OK : rc);
 	return rc == CS_OK;

@@ -2,9 +2,9 @@
 """Every section of the benchmark by its name, in the order in which they run."""
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
-                      examples, failover, instructions, large, leader, locks, majority, overload,
-                      pacing, pinned, rdma_daemons, replicas, safe_hops, service, shared_keys,
-                      sharing, sharing_hot, sharing_rates, xdp)
+                      examples, failover, instructions, large, leader, locks, lone_write, majority,
+                      overload, pacing, pinned, rdma_daemons, replicas, safe_hops, service,
+                      shared_keys, sharing, sharing_hot, sharing_rates, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These four come first, so that an interrupted run has the README's tables.
@@ -20,5 +20,5 @@ SECTIONS = {section.name: section for section in (
     large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
-    replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,
-    examples.DISK, examples.MKFS, bulk_replica.SECTION, sharing.WRITES)}
+    replicas.VARIANTS, lone_write.SECTION, replicas.PAUSES, majority.MAJORITY, leader.LEADER,
+    replicas.RESTARTS, examples.DISK, examples.MKFS, bulk_replica.SECTION, sharing.WRITES)}

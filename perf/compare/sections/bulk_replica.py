@@ -7,7 +7,6 @@ slowest is done, and their CPU time would tell how long they have waited."""
 
 import os
 import shutil
-import subprocess
 import time
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -21,6 +20,7 @@ from byte_counts import ByteCounts
 from callgrind import Counter
 from results import Figures
 from section import BASELINE, CORONET, DAEMONS, Columns, Run, Section, Skipped, Void
+from sections.replicas import mount_tmpfs
 
 PAIR = WRITER, FOLLOWER = 1, 2
 SIZES = {"256 KiB": 256 << 10}
@@ -180,9 +180,7 @@ def bulk_replica(run: Run) -> None:
     run.program("dataplane/transport/coronet-dpdk.so")
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
-    tmpfs = os.path.join(isolate.directory(), "tmpfs")
-    os.mkdir(tmpfs)
-    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
+    tmpfs = mount_tmpfs()
     n_free = int((hugepages.POOL / "free_hugepages").read_text(encoding="ascii"))
     with hugepages.reserved(max(HUGEPAGES_MIB - n_free * hugepages.PAGE_MIB, 0)) as has_pages:
         if not has_pages:

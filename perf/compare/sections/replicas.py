@@ -98,10 +98,16 @@ def writes(run: Run) -> None:
         ("etcd", disk, {"patient": 1}, cases)])
 
 
-def variants(run: Run) -> None:
-    disk, tmpfs = run.options.dir, os.path.join(isolate.directory(), "tmpfs")
+def mount_tmpfs() -> str:
+    """Returns a folder for logs in memory, which ends with the section's namespaces."""
+    tmpfs = os.path.join(isolate.directory(), "tmpfs")
     os.mkdir(tmpfs)
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
+    return tmpfs
+
+
+def variants(run: Run) -> None:
+    disk, tmpfs = run.options.dir, mount_tmpfs()
     kinds = installed(run)
     try:
         netns.CoronetXdp.of_build(run.options.build)

@@ -11,6 +11,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/** malloc() maps a buffer of this length anew each time, and never reuses its pages [bytes]. */
+#define FRESH_LEN (32u << 20)
 
 static uint64_t range_of(const struct cn_assembly_table *t, const struct cn_assembly *a);
 static bool append_to_heap(struct cn_assembly *a, const void *data, uint32_t len);
@@ -146,17 +151,29 @@ static uint64_t range_of(const struct cn_assembly_table *t, const struct cn_asse
 	return (uint64_t)(a - t->entries) * CN_ASSEMBLY_RANGE;
 }
 
+/* A fault for each small page would cost five times as much as the copy into it. */
+static void ask_for_hugepages(uint8_t *buffer, size_t len)
+{
+	const size_t offset = (uintptr_t)buffer % (size_t)getpagesize();
+
+	(void)madvise(buffer - offset, offset + len, MADV_HUGEPAGE); /* it is only advice */
+}
+
 /* The buffer follows what has arrived, not the total that the sender has announced. */
 static bool append_to_heap(struct cn_assembly *a, const void *data, uint32_t len)
 {
 	uint64_t need = (uint64_t)a->have + len;
 
 	if (need > a->cap) {
-		uint32_t cap = (uint32_t)CN_MIN(2 * need, (uint64_t)a->total);
+		const uint64_t grown = a->total >= FRESH_LEN ? FRESH_LEN + 2 * need : 2 * need;
+		uint32_t cap = (uint32_t)CN_MIN(grown, (uint64_t)a->total);
 		uint8_t *buffer = realloc(a->data, cap);
 
 		if (buffer == NULL) {
 			return false;
+		}
+		if (cap >= FRESH_LEN) {
+			ask_for_hugepages(buffer, cap);
 		}
 		a->data = buffer;
 		a->cap = cap;

@@ -11,20 +11,24 @@
 #include <stdlib.h>
 #include <time.h>
 
-/** A part that cannot be sent now is tried again so often, so far apart. */
-#define TRIES  100u
-#define NAP_NS 10000000L
+/**
+ * A part that cannot be sent now is tried again for so long. The pauses grow, since the part before
+ * it may leave the queue in a fraction of a millisecond, or in many [ns].
+ */
+#define PATIENCE    1000000000L
+#define PAUSE_FIRST 50000L
+#define PAUSE_MOST  10000000L
 
-/* Sends one part, patiently. */
 static cs_error_t send_part(struct cn_cpg *h, const struct cn_conn_req *req)
 {
-	const struct timespec nap = {.tv_nsec = NAP_NS};
-	cs_error_t err = CS_ERR_TRY_AGAIN;
+	cs_error_t err = cn_conn_call(h->life.conn, req, NULL);
 
-	for (unsigned i = 0; i < TRIES && err == CS_ERR_TRY_AGAIN; i++) {
-		if (i != 0) {
-			(void)nanosleep(&nap, NULL); /* a signal makes it shorter */
-		}
+	for (long waited = 0; waited < PATIENCE && err == CS_ERR_TRY_AGAIN;) {
+		const struct timespec pause = {
+			.tv_nsec = CN_MIN(PAUSE_FIRST + waited / 4, PAUSE_MOST)};
+
+		(void)nanosleep(&pause, NULL); /* a signal makes it shorter */
+		waited += pause.tv_nsec;
 		err = cn_conn_call(h->life.conn, req, NULL);
 	}
 	return err;

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
+from collections import OrderedDict
 from concurrent.futures import Future
 from typing import Any, AsyncGenerator, AsyncIterator, Callable, Generator, Iterator, TypeVar
 
@@ -46,6 +48,7 @@ class AsyncClient(BaseClient):
         self._connected: Core | None = None
         self._n_closes = 0
         self._waits: set[asyncio.Event] = set()  # of connects and followers, which close() ends
+        self._senders: OrderedDict[asyncio.Event, None] = OrderedDict()  # tasks that wait to send
         self._disconnecting: Future[None] | None = None
 
     @property
@@ -96,7 +99,6 @@ class AsyncClient(BaseClient):
                 raise Closed("the client was closed while it connected")
             self._connected = self._core_of(handle)
             self._changed = asyncio.Event()
-            self._turn = asyncio.Lock()  # keeps the order of tasks that wait to send
             self._loop = asyncio.get_running_loop()
             self._loop.add_reader(self._core.handle.fd, self._poll)
             self._next_poll = self._loop.call_soon(self._poll)
@@ -114,18 +116,34 @@ class AsyncClient(BaseClient):
 
     def _poll(self) -> None:
         self._next_poll.cancel()
+        n_open = self._core.n_open
         has_more = self._core.poll()
         self._changed.set()
+        self._wake_senders(1 + n_open - self._core.n_open)
         if self._core.error:
             self._loop.remove_reader(self._core.handle.fd)
         elif has_more:
             self._next_poll = self._loop.call_soon(self._poll)
 
+    def _wake_senders(self, n: int) -> None:
+        """With one at a time, each call of a long gather() would take a turn of the loop."""
+        for turn in itertools.islice(self._senders, n):
+            turn.set()
+
     async def _send(self, call: Call, data: bytes) -> AsyncRequest:
+        """Calls leave in the order of their tasks' arrival. A task sends its own, so that none
+        leaves for a task that is cancelled while it waits."""
         core = self._core
-        async with self._turn:
-            await _wait(lambda: core.send(call, data), self._changed)
-            return AsyncRequest(core, call)
+        core.handle.check_process()
+        if self._senders or core.send(call, data) is None:
+            self._senders[turn := asyncio.Event()] = None
+            try:
+                await _wait(lambda: core.send(call, data)
+                            if next(iter(self._senders)) is turn else None, turn)
+            finally:
+                del self._senders[turn]
+                self._wake_senders(1)
+        return AsyncRequest(core, call)
 
     async def call(self, data: bytes) -> bytes:
         """Has a request applied exactly once. Returns its first reply, or b"" if it has none.
@@ -207,7 +225,7 @@ class AsyncClient(BaseClient):
         try:
             if core and not is_foreign:  # else nobody polls
                 with contextlib.suppress(asyncio.TimeoutError):
-                    idle = _wait(lambda: self._core.is_idle() or None, self._changed)
+                    idle = _wait(lambda: self._core.n_open == 0 or None, self._changed)
                     await asyncio.wait_for(idle, self._settings.connect_timeout)
         finally:
             await self._disconnect(keep_session)
@@ -226,5 +244,6 @@ class AsyncClient(BaseClient):
             self._loop.remove_reader(self._core.handle.fd)
             self._next_poll.cancel()
         self._changed.set()
+        self._wake_senders(1)
         self._disconnecting = in_thread(self._core.stop(keep_session))
         await asyncio.wrap_future(self._disconnecting)

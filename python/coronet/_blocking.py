@@ -48,6 +48,7 @@ class Request:
 
     def result(self, timeout: float | None = None) -> bytes:
         """Waits for what call() would return. After a Timeout it may be asked again."""
+        self._client._core.handle.check_process()
         return self._client._result(self._call, Deadline(timeout))
 
 
@@ -76,27 +77,29 @@ class Client(BaseClient):
 
     @property
     def _changed(self) -> threading.Condition:
-        if self._core.handle.is_inherited:
-            raise Closed("the client belongs to the parent process")
+        """For the first wait of a call. In a child of fork() its lock might be taken for good."""
+        self._core.handle.check_process()
         return self._poller.changed
 
-    def _wait(self, attempt: Callable[[], T | None], deadline: Deadline, request: int = 0) -> T:
-        with self._changed:
+    def _wait(self, changed: threading.Condition, attempt: Callable[[], T | None],
+              deadline: Deadline, request: int = 0) -> T:
+        with changed:
             while (result := attempt()) is None:
-                self._changed.wait(deadline.left(self._core.handle, request))
+                changed.wait(deadline.left(self._core.handle, request))
             return result
 
     def _result(self, call: Call, deadline: Deadline) -> bytes:
-        return self._wait(lambda: self._core.result(call), deadline,
+        return self._wait(self._poller.changed, lambda: self._core.result(call), deadline,
                           0 if call.is_query else call.number)
 
     @contextlib.contextmanager
     def _sending(self, call: Call, data: bytes, deadline: Deadline) -> Iterator[Call]:
+        changed = self._changed
         try:
-            self._wait(lambda: self._core.send(call, data), deadline)
+            self._wait(changed, lambda: self._core.send(call, data), deadline)
             yield call
         except BaseException:
-            with self._changed:
+            with changed:
                 self._core.abandon(call)
             raise
 
@@ -127,13 +130,13 @@ class Client(BaseClient):
 
     def receive(self, timeout: float | None = None) -> Reply:
         """The next reply that is not the result of a request."""
-        return self._wait(self._core.receive, Deadline(timeout))
+        return self._wait(self._changed, self._core.receive, Deadline(timeout))
 
     def replies(self) -> Iterator[Reply]:
         """What receive() gives, until close(). A reply counts as read when the loop goes on."""
         with contextlib.suppress(Closed):
             while True:
-                reply = self._wait(self._core.borrow, Deadline(None))
+                reply = self._wait(self._changed, self._core.borrow, Deadline(None))
                 with self._core.handling(reply):
                     yield reply
 

@@ -175,9 +175,10 @@ class Core:
             self._check()
         return self.handle.status()
 
-    def is_idle(self) -> bool:
-        """Whether no call is open."""
-        return not self._open
+    @property
+    def n_open(self) -> int:
+        """The calls that are sent and not done."""
+        return len(self._open)
 
     def _queue(self, reply: Reply) -> None:
         self._room -= len(reply.data) + REPLY_OVERHEAD
@@ -196,21 +197,28 @@ class Core:
             if call.wake:
                 call.wake()
 
-    def poll(self) -> bool:
-        """Handles one batch of events. Returns whether to call it again before waiting."""
+    def poll(self, survives_fork: bool = True) -> bool:
+        """Handles a batch of events, and one more if there were any. That one is mostly empty, and
+        the caller can wake the program and go to sleep without competing with it for the GIL.
+        Returns whether to call it again before waiting."""
         if self.error:
             return False
         try:
-            self._keep_unread()
-            events = self.handle.poll()
+            if survives_fork:  # the caller does, unlike a thread
+                self.handle.check_process()
+            return self._poll_batch() and self._poll_batch()
         except Error as error:
             self._end(error)
             return False
+
+    def _poll_batch(self) -> bool:
+        self._keep_unread()
+        events = self.handle.poll()
         for event in events:
             self._dispatch(event)
         if self._room < 0:
-            self._end(Overflow(f"{len(self._unread)} replies are unread: call receive() more "
-                               "often, or raise max_unread"))
+            raise Overflow(f"{len(self._unread)} replies are unread: call receive() more often, or "
+                           "raise max_unread")
         return bool(events)
 
     def _end(self, error: Error) -> None:

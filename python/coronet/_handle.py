@@ -117,10 +117,16 @@ class Handle:
         """Whether this process is a child of the one that has connected."""
         return os.getpid() != self._pid
 
+    def check_process(self) -> None:
+        """Raises Closed in a child of fork(). It costs a system call, so send(), keep() and poll()
+        leave it to their callers."""
+        if self.is_inherited:
+            raise errors.Closed("the client belongs to the parent process")
+
     @property
     def _client(self) -> Any:
-        if (pointer := self._pointer) is None or self.is_inherited:
-            raise errors.Closed("the client is closed, or belongs to the parent process")
+        if (pointer := self._pointer) is None:
+            raise errors.Closed("the client is closed")
         return pointer
 
     def _check(self, code: int) -> None:
@@ -129,6 +135,7 @@ class Handle:
 
     def status(self) -> Status:
         """Works also after a final error."""
+        self.check_process()
         client, info = self._client, ffi.new("struct coronet_client_info *")
         self._lib.coronet_client_status(client, info)
         return Status(info.session, info.submitted, info.done, info.connections, info.replica,
@@ -172,6 +179,7 @@ class Handle:
 
     def poll_log(self) -> list[Write]:
         """The next writes, for a handle that only follows. If there are none, wait for `fd`."""
+        self.check_process()
         text = ffi.new("char[]", self._lib.CORONET_POSITION_MAX)
         return [self._write_of(event, text) for event in self._poll()]
 
@@ -206,6 +214,7 @@ class Handle:
 
     def disconnect(self, keep_session: bool) -> errors.Error | None:
         """Ends the handle in any case. Returns what went wrong."""
+        self.check_process()
         client, self._pointer = self._client, None
         code = blocking(lambda: int(self._lib.coronet_client_shutdown(client, keep_session)))
         if code == self._lib.CS_OK:

@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 from ._core import Core
 from ._errors import Error
-from ._threads import Latch, after_exit_handlers, let_others_run, may_wait, wait_readable
+from ._threads import (Latch, after_exit_handlers, has_greenlets, let_others_run, may_wait,
+                       wait_readable)
 
 
 class Closing(NamedTuple):
@@ -52,24 +53,21 @@ class Poller:
         """Polls until the client is closed."""
         self._serving.add(threading.get_ident())
         try:
-            had_events = False
             while latch := self.latch:
-                had_events = self._step(had_events)
-                if had_events:
+                if self._step():
                     let_others_run()
                 else:
                     self._sleep(latch)
         finally:
             self._serving.discard(threading.get_ident())
 
-    def _step(self, had_events: bool) -> bool:
+    def _step(self) -> bool:
         """Returns whether to go on without waiting."""
         with self.changed:
-            has_events = self._core.poll()
-            if has_events or not had_events or self._core.error:
-                self.changed.notify_all()
+            has_events = self._core.poll(survives_fork=has_greenlets())
+            self.changed.notify_all()
             if not (closing := self._closing) or (
-                    not self._core.is_idle() and time.monotonic() < closing.deadline):
+                    self._core.n_open and time.monotonic() < closing.deadline):
                 return has_events
         self._disconnect(closing.keep_session)
         return True

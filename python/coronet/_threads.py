@@ -21,6 +21,11 @@ def _gevent() -> Any:
     return sys.modules["gevent"] if monkey and monkey.is_module_patched("threading") else None
 
 
+def has_greenlets() -> bool:
+    """Whether threads are greenlets, which also run in a child of fork()."""
+    return bool(_gevent())
+
+
 def may_wait() -> bool:
     """gevent runs signal handlers in its event loop, which cannot wait for a greenlet."""
     return not (gevent := _gevent()) or gevent.getcurrent() is not gevent.get_hub()

@@ -188,7 +188,7 @@ def close_in_collector():
     gc.disable()
     Owner(client)
     with contextlib.suppress(package().Closed):
-        client._core.poll = lambda poll=client._core.poll: (gc.collect(), poll())[1]
+        client._core.poll = lambda poll=client._core.poll, **kw: (gc.collect(), poll(**kw))[1]
         client.query()  # wakes that thread
         list(client.replies())
     client.close()

@@ -296,6 +296,28 @@ async def async_cancellation(books):
     expect_equal("late replies", [reply.request async for reply in client.replies()], [2, 3, 4])
 
 
+async def async_queue(books):
+    """Calls beyond those that can be open keep their order. A cancelled one is never sent, and
+    close() ends the others."""
+    client = await books.client(coronet.AsyncClient)
+    with books.frozen():
+        tasks = [asyncio.create_task(client.submit(b"cancel 1")) for _ in range(2 * MANY)]
+        await asyncio.sleep(0)
+        for task in tasks[MANY::2]:
+            expect(task.cancel(), "a call beyond the limit has not waited")
+    sent = await asyncio.gather(*tasks[:MANY], *tasks[MANY + 1::2])
+    expect_equal("the numbers", [request.number for request in sent], list(range(1, len(sent) + 1)))
+    await sent[-1].result()
+    expect_equal("the requests", client.status().submitted, len(sent))
+    with books.frozen():
+        tasks = [asyncio.create_task(client.submit(b"cancel 1")) for _ in range(MANY)]
+        await asyncio.sleep(0)
+        closing = asyncio.create_task(client.__aexit__(KeyError))
+        with raises(coronet.Closed):
+            await tasks[-1]
+    await asyncio.gather(closing, *tasks, return_exceptions=True)
+
+
 async def expiry(books):
     """A blocked loop loses its session, and its order. An idle Client outlasts it."""
     with books.client(session_timeout=2) as idle:
@@ -369,7 +391,8 @@ def main():
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")
     parts = (trading, failover, threads, interruptions, resuming, unread_at_crash, slow_reader,
-             errors, async_failover, async_cancellation, expiry, snapshot, leftovers)
+             errors, async_failover, async_cancellation, async_queue, expiry, snapshot,
+             leftovers)
     with netns.Cluster(dict.fromkeys(NODES, kind)) as cluster:
         books = Books(args.build, cluster)
         run_parts([("declarations", python_declarations.check),

@@ -536,7 +536,8 @@ static int clear(void *env, const char *what)
 
 static cn_ns clock_now(void *env)
 {
-	return ((const struct cn_control *)env)->now;
+	(void)env;
+	return cn_clock_now(); /* the loop's time stands still during a refresh */
 }
 
 const struct cn_cmap_stats_ops cn_control_stats_ops = {

@@ -56,6 +56,22 @@ static void try_entries(struct cn_keys_wire *m)
 	}
 }
 
+/** Takes the digests of a STATE, and writes them again. */
+static void try_buckets(struct cn_keys_wire *m)
+{
+	static struct cn_keys_wire again;
+	uint64_t bucket[CN_KEYS_BUCKETS], same[CN_KEYS_BUCKETS];
+
+	if (cn_keys_wire_buckets(m, bucket)) {
+		const struct cn_keys_wire state = {.kind = CN_KEYS_WIRE_STATE, .bucket = bucket};
+		const uint32_t len = cn_keys_wire_encode(&state, out, CN_KEYS_WIRE_STATE_MAX);
+
+		cn_assert(cn_keys_wire_decode(out, len, false, &again) == CN_OK);
+		cn_assert(cn_keys_wire_buckets(&again, same) &&
+			  memcmp(bucket, same, sizeof same) == 0);
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct cn_keys_wire m;
@@ -73,6 +89,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		try_again(&m);
 		if (m.kind == CN_KEYS_WIRE_PART) {
 			try_entries(&m);
+		} else if (m.kind == CN_KEYS_WIRE_STATE) {
+			try_buckets(&m);
 		}
 	}
 	free(body);

@@ -35,7 +35,7 @@ SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_s
           "C": "sim_mirror", "W": "load/sim_load", "U": "sim_rdma",
           "Y": "sim_rdma_dual", "J": "sim_sharing", "E": "sim_paths", "A": "sim_keys"}
 # A mutant may name a directed play of these folders in place of a predicate.
-BEDS = ("tests/unit/durable", "tests/unit/cpg", "tests/unit/totem")
+BEDS = ("tests/unit/durable", "tests/unit/cpg", "tests/unit/keys", "tests/unit/totem")
 MUTANTS = wrong_code.mutants(ROOT)
 
 

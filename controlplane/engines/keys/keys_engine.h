@@ -80,7 +80,8 @@ struct cn_keys {
 	uint32_t n_told;
 	uint32_t best; /**< place of the member with the highest version, once all have told */
 	bool differ;   /**< not all have the same keys */
-	bool sending;  /**< our snapshot */
+	bool is_common[CN_KEYS_BUCKETS]; /**< all that have told have this bucket as we do */
+	bool sending;                    /**< our snapshot */
 	bool state_due;
 	bool all_sent;
 	char cursor[CN_MAP_KEY_MAX + 1]; /**< last key that was sent */

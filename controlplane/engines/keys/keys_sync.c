@@ -2,8 +2,8 @@
 /*
  * How members of a new ring come to have equal keys. Each says what version it has and the digest
  * of its keys; once all have, every member knows who has the highest version (the lowest id among
- * equals), and that one sends its table if not all have the same keys. It is ahead of its first
- * barrier, so everybody has it when all first barriers are there: then it is taken over.
+ * equals), and that one sends the buckets of its table that not all have alike. That is ahead of
+ * its first barrier, so everybody has it when all first barriers are there: then it is taken over.
  */
 #include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
@@ -58,6 +58,7 @@ void cn_keys_sync_init(void *env, const struct cn_view *v)
 	k->n_members = v->n_members;
 	memcpy(k->members, v->members, v->n_members * sizeof k->members[0]);
 	memset(k->peers, 0, v->n_members * sizeof k->peers[0]);
+	memset(k->is_common, true, sizeof k->is_common);
 	k->n_told = 0;
 	k->trans = false;
 	k->alike = false;
@@ -98,13 +99,16 @@ static void make_part(struct cn_keys *k)
 	uint32_t len = CN_KEYS_WIRE_HEAD;
 
 	while ((key = m->ops->next(m, CN_KEYS_PREFIX, key, &v)) != NULL) {
-		uint32_t n =
-			cn_keys_wire_put_entry(key, &v, k->part + len, CN_KEYS_WIRE_PART_MAX - len);
-		if (n == 0) {
-			break;
+		if (!k->is_common[cn_keys_table_bucket(key)]) {
+			const uint32_t n = cn_keys_wire_put_entry(
+				key, &v, k->part + len, CN_KEYS_WIRE_PART_MAX - len);
+
+			if (n == 0) {
+				break;
+			}
+			len += n;
+			w.n++;
 		}
-		len += n;
-		w.n++;
 		(void)strcpy(k->cursor, key); /* the map has no longer keys */
 		key = k->cursor;
 	}
@@ -117,10 +121,11 @@ static void make_part(struct cn_keys *k)
 static bool send_state(struct cn_keys *k)
 {
 	struct cn_keys_wire w = state_of(k, CN_KEYS_WIRE_STATE);
-	uint8_t buf[CN_KEYS_WIRE_HEAD];
+	uint8_t buf[CN_KEYS_WIRE_STATE_MAX];
 
 	w.unstored_votes = cn_keys_unstored_votes(k);
 	w.reports_syncs = true;
+	w.bucket = k->table.bucket;
 	k->stored_due = w.unstored_votes != 0;
 	return k->host->sync_send(
 		k->host->env, CN_KEYS_WIRE_FN, buf, cn_keys_wire_encode(&w, buf, sizeof buf));
@@ -188,7 +193,8 @@ static void decide(struct cn_keys *k)
 		k->all_sent = false;
 		k->sending = true;
 		cn_host_log(k->host, LOG_NOTICE,
-			"Shared keys differ between the members: sending this node's %u keys.",
+			"Shared keys differ between the members: sending this node's %u keys, "
+			"but for those that all have.",
 			k->table.n);
 		cn_keys_sync_go_on(k);
 	} else {
@@ -198,8 +204,19 @@ static void decide(struct cn_keys *k)
 
 /* Receiving. */
 
+/** Each member's own STATE counts too, so all find the same buckets common. */
+static void compare_buckets(struct cn_keys *k, struct cn_keys_wire *m)
+{
+	uint64_t theirs[CN_KEYS_BUCKETS];
+	const bool is_listed = cn_keys_wire_buckets(m, theirs);
+
+	for (uint32_t i = 0; i < CN_KEYS_BUCKETS; i++) {
+		k->is_common[i] &= is_listed && theirs[i] == k->table.bucket[i];
+	}
+}
+
 static enum cn_verdict take_state(
-	struct cn_keys *k, const struct cn_svc_msg *svc, const struct cn_keys_wire *m)
+	struct cn_keys *k, const struct cn_svc_msg *svc, struct cn_keys_wire *m)
 {
 	uint32_t i = cn_ids_find(k->members, k->n_members, svc->node);
 
@@ -211,6 +228,7 @@ static enum cn_verdict take_state(
 		.digest = m->digest,
 		.unstored_votes = m->unstored_votes,
 		.reports_syncs = m->reports_syncs};
+	compare_buckets(k, m);
 	if (++k->n_told == k->n_members) {
 		decide(k);
 	}
@@ -287,7 +305,7 @@ static bool install(struct cn_keys *k)
 	if (!k->parts_whole) {
 		return false;
 	}
-	cn_keys_table_install_begin(&in, &k->table);
+	cn_keys_table_install_begin(&in, &k->table, k->is_common);
 	CN_LIST_FOREACH (struct cn_keys_part, p, &k->parts, of) {
 		rc = rc == 0 ? install_part(&in, p) : rc;
 	}

@@ -17,6 +17,11 @@ bool cn_keys_table_is_key(const char *key)
 	return strncmp(key, CN_KEYS_PREFIX, sizeof CN_KEYS_PREFIX - 1) == 0;
 }
 
+uint32_t cn_keys_table_bucket(const char *key)
+{
+	return cn_keys_hash_mix(cn_hash(CN_HASH_INIT, key, strlen(key))) % CN_KEYS_BUCKETS;
+}
+
 /** Takes a key's present value in the sums (sign 1) or out of them (-1). */
 static void sum(struct cn_keys_table *t, const char *key, int sign)
 {
@@ -29,6 +34,7 @@ static void sum(struct cn_keys_table *t, const char *key, int sign)
 	}
 	bytes = strlen(key) + v.len;
 	digest = cn_keys_hash_entry(key, &v);
+	t->bucket[cn_keys_table_bucket(key)] += sign > 0 ? digest : -digest;
 	if (sign > 0) {
 		t->n++;
 		t->bytes += bytes;
@@ -78,14 +84,16 @@ int cn_keys_table_redo(struct cn_keys_table *t, const struct cn_map_write *w)
 
 /* Another's table. */
 
-void cn_keys_table_install_begin(struct cn_keys_install *in, struct cn_keys_table *t)
+void cn_keys_table_install_begin(
+	struct cn_keys_install *in, struct cn_keys_table *t, const bool *stays)
 {
 	in->t = t;
+	in->stays = stays;
 	in->n_changed = 0;
 	in->last[0] = '\0';
 }
 
-/** Deletes own keys behind the last one and before key; NULL: all. */
+/** Deletes own keys behind the last one and before key (NULL: all), unless their bucket stays. */
 static void drop_until(struct cn_keys_install *in, const char *key)
 {
 	struct cn_map *m = in->t->map;
@@ -94,11 +102,14 @@ static void drop_until(struct cn_keys_install *in, const char *key)
 	while ((own = m->ops->next(
 			m, CN_KEYS_PREFIX, in->last[0] == '\0' ? NULL : in->last, NULL)) != NULL &&
 		(key == NULL || strcmp(own, key) < 0)) {
-		char gone[CN_MAP_KEY_MAX + 1];
 		int rc;
-		(void)strcpy(gone, own); /* the map has no longer keys */
+
+		(void)strcpy(in->last, own); /* the map has no longer keys */
+		if (in->stays[cn_keys_table_bucket(own)]) {
+			continue;
+		}
 		rc = carry_out(in->t,
-			&(struct cn_map_write){.kind = CN_MAP_WRITE_DELETE, .key = gone}, true);
+			&(struct cn_map_write){.kind = CN_MAP_WRITE_DELETE, .key = in->last}, true);
 		if (rc != 0) {
 			break; /* no memory to tell its trackers: the key stays, and the digest
 				  shows it */

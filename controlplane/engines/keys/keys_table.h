@@ -20,6 +20,8 @@
 #define CN_KEYS_BYTES_MAX (64u << 20)
 /** What a key takes in a map besides its name and value [bytes]. */
 #define CN_KEYS_ENTRY 72u
+/** Keys fall into so many buckets by their names. Part of the protocol. */
+#define CN_KEYS_BUCKETS 256u
 
 /**
  * The version of a table: the ring whose members last agreed on it, and the number of changes since
@@ -34,14 +36,16 @@ struct cn_keys_version {
 struct cn_keys_table {
 	struct cn_map *map;
 	struct cn_keys_version version;
-	uint64_t digest; /**< of all keys, in any order */
-	uint64_t bytes;  /**< of all keys and values */
-	uint32_t n;      /**< keys */
+	uint64_t digest;                  /**< of all keys, in any order */
+	uint64_t bytes;                   /**< of all keys and values */
+	uint32_t n;                       /**< keys */
+	uint64_t bucket[CN_KEYS_BUCKETS]; /**< the digest of each */
 };
 
 /** A table that is being replaced by another's, key by key. Treat the fields as private. */
 struct cn_keys_install {
 	struct cn_keys_table *t;
+	const bool *stays;
 	uint32_t n_changed;
 	char last[CN_MAP_KEY_MAX + 1];
 };
@@ -67,6 +71,9 @@ uint32_t cn_keys_table_init(struct cn_keys_table *t, struct cn_map *map);
 /** @return true if key begins with the prefix. @role any */
 bool cn_keys_table_is_key(const char *key);
 
+/** @return the bucket of a key. @role any */
+uint32_t cn_keys_table_bucket(const char *key);
+
 /**
  * Applies a change. The same change to equal tables has the same result.
  *
@@ -84,8 +91,14 @@ CN_MUST_CHECK int cn_keys_table_apply(struct cn_keys_table *t, const struct cn_m
  */
 CN_MUST_CHECK int cn_keys_table_redo(struct cn_keys_table *t, const struct cn_map_write *w);
 
-/** Begins to make the table equal to another. @return nothing. @role control */
-void cn_keys_table_install_begin(struct cn_keys_install *in, struct cn_keys_table *t);
+/**
+ * Begins to make the table equal to another.
+ *
+ * @param stays [CN_KEYS_BUCKETS] the buckets that are equal already, and whose keys need not come
+ * @role control
+ */
+void cn_keys_table_install_begin(
+	struct cn_keys_install *in, struct cn_keys_table *t, const bool *stays);
 /**
  * The next key of the other table, in ascending order.
  *

@@ -10,6 +10,12 @@
 
 /** What stands before key and value of one key of a part. */
 #define ENTRY_HEAD 8u
+/** Flags in the `id` of a STATE. Each bucket that is not empty follows, as its number and digest.
+ */
+#define REPORTS_SYNCS 1u
+#define LISTS_BUCKETS 2u
+
+_Static_assert(CN_KEYS_BUCKETS == UINT8_MAX + 1, "any byte is the number of a bucket");
 
 /** Turns a number of a sender with the other byte order; buf takes it. */
 static void turn(struct cn_map_value *v, bool foreign, uint64_t *buf)
@@ -92,7 +98,8 @@ enum cn_verdict cn_keys_wire_decode(
 		return CN_OK;
 	case CN_KEYS_WIRE_STATE:
 		ret->unstored_votes = ret->n; /* they share a field */
-		ret->reports_syncs = ret->id != 0;
+		ret->reports_syncs = (ret->id & REPORTS_SYNCS) != 0;
+		ret->parts = r;
 		return CN_OK;
 	case CN_KEYS_WIRE_SYNCED:
 		ret->votes = ret->n;
@@ -128,6 +135,17 @@ bool cn_keys_wire_entry(struct cn_keys_wire *m, char *key, struct cn_map_value *
 	return true;
 }
 
+bool cn_keys_wire_buckets(struct cn_keys_wire *m, uint64_t *ret)
+{
+	memset(ret, 0, CN_KEYS_BUCKETS * sizeof *ret);
+	while (cn_rd_ok(&m->parts) && cn_rd_left(&m->parts) != 0) {
+		const uint8_t i = cn_rd_u8(&m->parts);
+
+		ret[i] = cn_rd_u64(&m->parts);
+	}
+	return (m->id & LISTS_BUCKETS) != 0 && cn_rd_ok(&m->parts);
+}
+
 /** @return what travels in the field `id` */
 static uint32_t id_field(const struct cn_keys_wire *m)
 {
@@ -135,7 +153,8 @@ static uint32_t id_field(const struct cn_keys_wire *m)
 	case CN_KEYS_WIRE_PART:
 		return m->last;
 	case CN_KEYS_WIRE_STATE:
-		return m->reports_syncs;
+		return (m->reports_syncs ? REPORTS_SYNCS : 0) |
+		       (m->bucket != NULL ? LISTS_BUCKETS : 0);
 	case CN_KEYS_WIRE_SYNCED:
 		return m->failed;
 	case CN_KEYS_WIRE_WRITE:
@@ -172,6 +191,12 @@ uint32_t cn_keys_wire_encode(const struct cn_keys_wire *m, uint8_t *dst, size_t 
 		cn_wr_copy(&w, m->write.key, key_len);
 		cn_wr_copy(&w, m->write.value.data, m->write.value.len);
 		cn_wr_copy(&w, m->write.expected.data, m->write.expected.len);
+	}
+	for (uint32_t i = 0; m->bucket != NULL && i < CN_KEYS_BUCKETS; i++) {
+		if (m->bucket[i] != 0) {
+			cn_wr_u8(&w, (uint8_t)i);
+			cn_wr_u64(&w, m->bucket[i]);
+		}
 	}
 	return (uint32_t)(w.p - dst);
 }

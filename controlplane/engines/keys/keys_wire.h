@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What keys engines send each other: messages of service 40, function 1. All have the same head,
- * followed by the key and values of a change or the keys of a snapshot. Pure.
+ * followed by the key and values of a change, the digests of a table's buckets, or the keys of a
+ * snapshot. Pure.
  */
 #ifndef CN_KEYS_WIRE_H
 #define CN_KEYS_WIRE_H
@@ -19,6 +20,8 @@
 #define CN_KEYS_WIRE_HEAD 56u
 /** Longest change: its key and two values. */
 #define CN_KEYS_WIRE_WRITE_MAX (CN_KEYS_WIRE_HEAD + CN_MAP_KEY_MAX + 2u * CN_MAP_VALUE_MAX)
+/** Longest STATE. */
+#define CN_KEYS_WIRE_STATE_MAX (CN_KEYS_WIRE_HEAD + CN_KEYS_BUCKETS * 9u)
 /** Longest message [bytes]: a part of a snapshot. */
 #define CN_KEYS_WIRE_PART_MAX (256u << 10)
 
@@ -44,13 +47,15 @@ struct cn_keys_wire {
 	/** STATE: 0 if the sender has stored the ring's number, else its votes, at least 1. */
 	uint32_t unstored_votes;
 	bool reports_syncs; /**< STATE: the sender sends SYNCED */
-	bool failed;        /**< SYNCED: the change at pos is not on its disk */
-	uint32_t votes;     /**< SYNCED: the sender's */
+	/** STATE, to be encoded: [CN_KEYS_BUCKETS] the table's digests; or NULL. */
+	const uint64_t *bucket;
+	bool failed;    /**< SYNCED: the change at pos is not on its disk */
+	uint32_t votes; /**< SYNCED: the sender's */
 	/** WRITE: the change; decoded, it points into the message and the two fields below. */
 	struct cn_map_write write;
 	char key[CN_MAP_KEY_MAX + 1];
 	uint64_t num[2];    /**< numbers of a sender with the other byte order, swapped */
-	struct cn_rd parts; /**< PART, decoded: for cn_keys_wire_entry() */
+	struct cn_rd parts; /**< PART and STATE, decoded: what follows the head */
 };
 
 /**
@@ -76,9 +81,18 @@ CN_MUST_CHECK enum cn_verdict cn_keys_wire_decode(
 CN_MUST_CHECK bool cn_keys_wire_entry(struct cn_keys_wire *m, char *key, struct cn_map_value *ret);
 
 /**
+ * Takes the digests out of a STATE that was decoded.
+ *
+ * @param ret [CN_KEYS_BUCKETS]
+ * @return false: it lists none, as in 0.9.0, or they are cut off
+ * @role any
+ */
+CN_MUST_CHECK bool cn_keys_wire_buckets(struct cn_keys_wire *m, uint64_t *ret);
+
+/**
  * Writes a message in host order, a part without its keys.
  *
- * @param dst [CN_KEYS_WIRE_HEAD bytes, and those of key and values]
+ * @param dst [CN_KEYS_WIRE_HEAD bytes, and those of key and values, or digests]
  * @return bytes written
  * @role any
  */

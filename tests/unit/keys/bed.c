@@ -43,6 +43,7 @@ struct node {
 	void *e;        /**< NULL: it does not run */
 	bool may_leave; /**< it is asked for no reason why */
 	bool full;
+	uint64_t sync_bytes;
 	bool ring_disk_failed;
 	bool done;     /**< with its part of the synchronisation */
 	uint32_t ring; /**< place in rings; UINT32_MAX: none yet */
@@ -150,6 +151,7 @@ static bool host_sync_send(void *env, uint16_t function, const void *body, uint3
 {
 	struct node *n = env;
 
+	n->sync_bytes += len;
 	return !n->full && put(&n->state, n->id, function, body, len);
 }
 
@@ -320,6 +322,11 @@ struct cn_keys *bed_engine(uint32_t node)
 const char *bed_file(uint32_t node)
 {
 	return node_of(node)->file;
+}
+
+uint64_t bed_sync_bytes(uint32_t node)
+{
+	return node_of(node)->sync_bytes;
 }
 
 const char *bed_log(uint32_t node)

@@ -40,6 +40,8 @@ struct cn_keys *bed_engine(uint32_t node);
 const char *bed_file(uint32_t node);
 /** What the node has logged since its start. */
 const char *bed_log(uint32_t node);
+/** What the node has tried to send in all synchronisations. */
+uint64_t bed_sync_bytes(uint32_t node);
 
 /** The node's messages find no room. */
 void bed_full(uint32_t node, bool full);

@@ -3,6 +3,7 @@
  * The engine of replicated keys on rings that the bed makes: what clients are told, when, and what
  * becomes of what was under way.
  */
+#include "tests/sim/mutants.h"
 #include "tests/unit/keys/bed.h"
 
 #include <errno.h>
@@ -236,6 +237,44 @@ static void sync__node_that_lost_everything__has_it_all_again(void **state)
 	bed_check_equal();
 }
 
+static void sync__two_nodes_missed_different_changes__only_their_buckets_travel(void **state)
+{
+	static int results[200];
+	char key[32], value[1000] = "";
+	uint64_t sent;
+
+	(void)state;
+	start(5);
+	memset(value, 'v', sizeof value - 1);
+	for (uint32_t i = 0; i < 200; i++) {
+		(void)snprintf(key, sizeof key, "shared.k%u", i);
+		assert_int_equal(bed_set(1, key, value, &results[i]), 0);
+		bed_deliver(BED_MESSAGES, pick_none);
+	}
+	bed_settle();
+	bed_stop(5);
+	bed_together();
+	assert_int_equal(bed_set(1, "shared.k7", "changed", &rc), 0);
+	bed_settle();
+	bed_stop(4);
+	bed_together();
+	assert_int_equal(bed_set(1, "shared.new", "added", &results[0]), 0);
+	assert_int_equal(
+		bed_write(1,
+			&(struct cn_map_write){.kind = CN_MAP_WRITE_DELETE, .key = "shared.k9"},
+			&rc),
+		0);
+	bed_settle();
+	sent = bed_sync_bytes(1);
+	bed_start(4);
+	bed_start(5);
+	bed_together();
+	bed_check_equal();
+	assert_int_equal(bed_engine(5)->table.n, 200);
+	assert_null(bed_get(5, "shared.k9"));
+	assert_in_range(bed_sync_bytes(1) - sent, 1, 12 * sizeof value);
+}
+
 static void sync__same_keys_and_an_older_version__only_that_is_taken_over(void **state)
 {
 	struct cn_keys_version later;
@@ -371,7 +410,8 @@ static void file__torn_or_foreign__said_and_made_good(void **state)
 	assert_string_equal(bed_get(1, "shared.a"), "one");
 }
 
-int main(void)
+/* With the name of a mutant and of a test, it runs that test with that fault. */
+int main(int argc, char **argv)
 {
 #define CASE(f) cmocka_unit_test_teardown(f, bed_close)
 	const struct CMUnitTest tests[] = {
@@ -384,6 +424,7 @@ int main(void)
 		CASE(write__carried_out_in_a_minority_and_by_the_others__stands),
 		CASE(write__first_ever_and_in_a_minority__nobody_knows_and_stands),
 		CASE(sync__node_that_lost_everything__has_it_all_again),
+		CASE(sync__two_nodes_missed_different_changes__only_their_buckets_travel),
 		CASE(sync__same_keys_and_an_older_version__only_that_is_taken_over),
 		CASE(sync__no_room_for_the_snapshot__goes_on_when_there_is),
 		CASE(sync__snapshot_is_not_what_it_says__file_keeps_what_it_had),
@@ -393,5 +434,11 @@ int main(void)
 	};
 #undef CASE
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -183,7 +183,7 @@ static void table_install__other_table__becomes_equal_and_counts(void **state)
 	assert_int_equal(set(&other, "shared.b", "2"), 0);
 	assert_int_equal(set(&other, "shared.c", "3"), 0);
 	assert_int_equal(set(&other, "shared.e", "x"), 0);
-	cn_keys_table_install_begin(&in, &t);
+	cn_keys_table_install_begin(&in, &t, (const bool[CN_KEYS_BUCKETS]){0});
 	while ((key = other.map->ops->next(other.map, CN_KEYS_PREFIX, key, &v)) != NULL) {
 		assert_int_equal(cn_keys_table_install(&in, key, &v), 0);
 	}
@@ -193,7 +193,7 @@ static void table_install__other_table__becomes_equal_and_counts(void **state)
 	assert_int_equal(cn_keys_table_install_end(&in, &version), 3); /* a, b and e */
 	assert_true(t.digest == other.digest && t.n == 3);
 	assert_int_equal(cn_keys_version_cmp(&t.version, &version), 0);
-	cn_keys_table_install_begin(&in, &t);
+	cn_keys_table_install_begin(&in, &t, (const bool[CN_KEYS_BUCKETS]){0});
 	assert_int_equal(cn_keys_table_install_end(&in, &version), 3);
 	assert_int_equal(t.n, 0);
 }
@@ -206,7 +206,7 @@ static void table_install__own_keys_leave_no_room__taken_over_all_the_same(void 
 
 	(void)state;
 	t.bytes = CN_KEYS_BYTES_MAX; /* as if of keys behind this one */
-	cn_keys_table_install_begin(&in, &t);
+	cn_keys_table_install_begin(&in, &t, (const bool[CN_KEYS_BUCKETS]){0});
 	assert_int_equal(cn_keys_table_install(&in, "shared.a", &v), 0);
 	assert_int_equal(cn_keys_table_install_end(&in, &version), 1);
 	assert_non_null(cn_map_str(t.map, "shared.a"));

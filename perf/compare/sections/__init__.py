@@ -4,7 +4,7 @@
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
                       examples, failover, instructions, large, leader, locks, lone_write, majority,
                       overload, pacing, pinned, rdma_daemons, replicas, safe_hops, service,
-                      shared_keys, sharing, sharing_hot, sharing_rates, xdp)
+                      shared_keys, sharing, sharing_hot, sharing_rates, sizes, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These four come first, so that an interrupted run has the README's tables.
@@ -15,7 +15,7 @@ SECTIONS = {section.name: section for section in (
     aeron.ANSWERS, aeron.RATES, arrivals.HOPS, safe_hops.SECTION,
     xdp.XDP, bypass.DPDK_HOP, bypass.RDMA, bulk.COUNTS, bulk_rdma.SECTION, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING, pinned.SECTION,
-    pacing.PACING, locks.LOCKS, shared_keys.SECTION,
+    pacing.PACING, locks.LOCKS, shared_keys.SECTION, sizes.SECTION,
     failover.LASTING_FAULTS, failover.UNTIDY, failover.RECOVERY, failover.SOAK, failover.ALARMS,
     large.LARGE,
     # These come last: a disk is busy for a while after they have ended.

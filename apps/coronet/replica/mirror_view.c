@@ -173,8 +173,8 @@ static void remove_word(struct cn_fs *fs, uint64_t key)
 void cn_mirror_view_init(struct cn_mirror_view *view, struct cn_fs *base_fs, const char *prefix)
 {
 	/* Without designators, so that the compiler names a call that is missing. */
-	const struct cn_fs calls = {base_fs->path, {base_fs->boot[0], base_fs->boot[1]}, lock,
-		unlock, is_detached, reattach, free_space, list, rename_file, remove_file,
+	const struct cn_fs calls = {base_fs->path, {base_fs->boot[0], base_fs->boot[1]}, false,
+		lock, unlock, is_detached, reattach, free_space, list, rename_file, remove_file,
 		sync_names, open_file, close_file, size_of, stamp, has_second_name, read_all,
 		write_all, write_synced, allocate, shrink, write_back, sync_file, map_word,
 		remove_word};

@@ -9,6 +9,7 @@
 #include "ipc-shm/replication/disk_log/thread_placement.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
+#include "rings/wake/slice.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -112,6 +113,7 @@ static void *run_requests(void *arg)
 {
 	struct cn_disk_thread *disk = arg;
 
+	cn_slice_ask(CN_SLICE_SHORT); /* or each append waits twice behind threads that poll */
 	for (;;) {
 		const bool stopping = atomic_load(&disk->stopping);
 
@@ -323,6 +325,13 @@ bool cn_disk_thread_arm(struct cn_disk_thread *disk)
 		disk->uncleared++;
 	}
 	return disk->taken == atomic_load(&disk->executed);
+}
+
+void cn_disk_thread_disarm(struct cn_disk_thread *disk)
+{
+	if (atomic_load(&disk->armed) && atomic_exchange(&disk->armed, false)) {
+		disk->uncleared--;
+	}
 }
 
 int cn_disk_thread_fd(const struct cn_disk_thread *disk)

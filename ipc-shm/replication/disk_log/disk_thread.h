@@ -52,6 +52,9 @@ void cn_disk_thread_drain(struct cn_disk_thread *disk);
  */
 bool cn_disk_thread_arm(struct cn_disk_thread *disk);
 
+/** Says that nobody sleeps any longer, so the next completion needs no system call. @role owner */
+void cn_disk_thread_disarm(struct cn_disk_thread *disk);
+
 /** Ends a sleep on cn_disk_thread_fd() that is armed, as a completion would. @role any */
 void cn_disk_thread_wake(struct cn_disk_thread *disk);
 

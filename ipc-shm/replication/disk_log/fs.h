@@ -33,6 +33,7 @@ struct cn_fs_stamp {
 struct cn_fs {
 	const char *path; /**< for messages */
 	uint64_t boot[2]; /**< changes with each reboot; not zero */
+	bool is_memory;   /**< no write or sync waits for a device; reattach() renews it */
 
 	/** Locks the directory until unlock() or the process's end; -EWOULDBLOCK: it is in use. */
 	int (*lock)(struct cn_fs *fs, bool shared);

@@ -3,6 +3,7 @@
 #include "ipc-shm/replication/disk_log/fs.h"
 
 #include "ipc-shm/replication/disk_log/format.h"
+#include "ipc-shm/replication/disk_log/fs_caveat.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -357,6 +358,7 @@ static int reattach(struct cn_fs *fs)
 	/* The descriptor keeps its number, since the maintenance thread may be using it. */
 	rc = rc < 0 ? rc : result(dup3(directory, directory_of(fs), O_CLOEXEC));
 	(void)close(directory);
+	fs->is_memory = cn_fs_caveat_of(directory_of(fs)) == CN_CAVEAT_MEMORY;
 	return CN_MIN(rc, 0);
 }
 
@@ -479,6 +481,7 @@ int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret)
 		cn_fs_posix_close(&posix->fs);
 		return rc;
 	}
+	posix->fs.is_memory = cn_fs_caveat_of(posix->directory) == CN_CAVEAT_MEMORY;
 	*ret = &posix->fs;
 	return 0;
 }

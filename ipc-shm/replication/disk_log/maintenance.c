@@ -125,7 +125,8 @@ void cn_store_pace_spare(struct cn_store *store, size_t span)
 
 	store->mean_span += span / MEAN_BATCHES - store->mean_span / MEAN_BATCHES;
 	atomic_store_explicit(&work->skips_zeros,
-		store->options.no_sync || store->mean_span >= BULK_BATCH, memory_order_relaxed);
+		cn_store_syncs_nothing(store) || store->mean_span >= BULK_BATCH,
+		memory_order_relaxed);
 	atomic_store_explicit(&work->zeros_due, (uint32_t)due, memory_order_relaxed);
 }
 

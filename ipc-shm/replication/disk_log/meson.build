@@ -15,8 +15,8 @@ store_lib = static_library('store',
   c_args: has_xxh3_avx2 ? ['-DHAVE_XXH3_AVX2'] : [],
   link_with: xxh3_avx2,
   include_directories: root_inc,
-  dependencies: [dep_xxhash, dep_threads],
+  dependencies: [dep_xxhash, dep_threads, dep_rings],
   gnu_symbol_visibility: 'hidden',
   pic: true)
 dep_store = declare_dependency(link_with: store_lib, include_directories: root_inc,
-  dependencies: [dep_xxhash, dep_threads])
+  dependencies: [dep_xxhash, dep_threads, dep_rings])

@@ -67,7 +67,7 @@ int cn_store_open(struct cn_fs *fs, const struct cn_store_options *options,
 	store->snapshot_file.file = -1;
 	store->next_snapshot_file.file = -1;
 	store->maintenance.spare_file = -1;
-	atomic_init(&store->maintenance.skips_zeros, options->no_sync);
+	atomic_init(&store->maintenance.skips_zeros, cn_store_syncs_nothing(store));
 	rc = start(store);
 	if (rc < 0) {
 		memcpy(text, store->text, CN_STORE_TEXT_MAX);
@@ -293,7 +293,7 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 
 bool cn_store_is_quick(const struct cn_store *store, const struct cn_store_request *request)
 {
-	return store->options.no_sync && request->op == CN_STORE_APPEND &&
+	return cn_store_syncs_nothing(store) && request->op == CN_STORE_APPEND &&
 	       request->len <= QUICK_APPEND_MAX && cn_log_has_room(store, request->len) &&
 	       !cn_log_has_kind(request->data, request->len, CN_ENTRY_VOTERS);
 }

@@ -142,6 +142,12 @@ struct cn_store {
 	struct cn_maintenance maintenance;
 };
 
+/** True if an append is only a copy to the page cache, which zeros cannot make faster. */
+static inline bool cn_store_syncs_nothing(const struct cn_store *store)
+{
+	return store->options.no_sync || store->fs->is_memory;
+}
+
 /* files.c */
 
 /** Sets the text to "DIRECTORY/FILE: ...", or "DIRECTORY: ...". @return io @role owner */

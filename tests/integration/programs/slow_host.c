@@ -5,11 +5,14 @@
  * time of a sync, and `clock_s` is added to the wall clock.
  */
 #include <limits.h>
+#include <linux/magic.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -44,6 +47,20 @@ EXPORT ssize_t pwritev2(int fd, const struct iovec *iodev, int count, off_t offs
 		wait_for_disk();
 	}
 	return syscall(SYS_pwritev2, fd, iodev, count, offset, 0, flags);
+}
+
+/** The test's own file system is a disk, also where /tmp is in memory and could never be slow. */
+EXPORT int fstatfs(int fildes, struct statfs *buf)
+{
+	const int rc = (int)syscall(SYS_fstatfs, fildes, buf);
+	struct stat host;
+	struct stat file;
+
+	if (rc == 0 && stat(secure_getenv("CORONET_TEST_HOST"), &host) == 0 &&
+		fstat(fildes, &file) == 0 && file.st_dev == host.st_dev) {
+		buf->f_type = EXT4_SUPER_MAGIC;
+	}
+	return rc;
 }
 
 EXPORT int clock_gettime(clockid_t clock_id, struct timespec *tp)

@@ -104,7 +104,11 @@ static int setup(void **state)
 {
 	(void)state;
 	(void)snprintf(path, sizeof path, "/tmp/coronet-store-XXXXXX");
-	return mkdtemp(path) == NULL ? -1 : cn_fs_posix_open(path, false, &fs);
+	if (mkdtemp(path) == NULL || cn_fs_posix_open(path, false, &fs) != 0) {
+		return -1;
+	}
+	fs->is_memory = false; /* /tmp may be */
+	return 0;
 }
 
 static int teardown(void **state)
@@ -478,6 +482,14 @@ static void small_appends_pace_the_zeros_of_the_next_segment(void **state)
 	assert_int_equal(request.disk_len, disk_len + PACED_SEGMENT_LEN);
 }
 
+static void a_log_in_memory_needs_no_zeros(void **state)
+{
+	(void)state;
+	fs->is_memory = true;
+	begin_prepared_segment();
+	assert_int_equal(cn_store_maintenance_due(store), CN_DUE_NEVER);
+}
+
 static void long_appends_need_no_zeros(void **state)
 {
 	(void)state;
@@ -608,6 +620,30 @@ static void the_disk_thread_completes_in_order(void **state)
 	assert_true(found.last.index == 300 && found.state.mark == CN_MARK_NONE);
 }
 
+static void only_an_armed_descriptor_is_signalled(void **state)
+{
+	struct cn_disk_thread *disk;
+	struct pollfd fd = {.events = POLLIN};
+
+	(void)state;
+	assert_int_equal(
+		cn_disk_thread_open(path, &(struct cn_store_options){.name = "a"}, text, &disk), 0);
+	fd.fd = cn_disk_thread_fd(disk);
+	for (int i = 0; i < 6; i++) {
+		const bool sleeps = i % 3 != 0;
+
+		assert_true(cn_disk_thread_arm(disk));
+		assert_int_equal(poll(&fd, 1, 0), 0);
+		if (!sleeps) {
+			cn_disk_thread_disarm(disk);
+		}
+		cn_disk_thread_wake(disk);
+		assert_int_equal(poll(&fd, 1, 0), sleeps);
+		cn_disk_thread_disarm(disk); /* too late, so the next arming clears it */
+	}
+	cn_disk_thread_close(disk);
+}
+
 static void a_directory_that_is_moved_away_is_made_again(void **state)
 {
 	struct cn_store_request reload = {.op = CN_STORE_LOAD, .found = &found};
@@ -651,10 +687,12 @@ int main(int argc, char **argv)
 		TEST(checksums_are_those_of_the_library),
 		TEST(a_chained_append_must_name_the_last_entry),
 		TEST(a_batch_that_was_formatted_ahead_is_used_if_it_fits),
+		TEST(a_log_in_memory_needs_no_zeros),
 		TEST(long_appends_need_no_zeros),
 		TEST(the_next_segment_does_not_wait_for_a_deletion),
 		TEST(a_pass_over_the_log_reads_each_block_once),
 		TEST(the_disk_thread_completes_in_order),
+		TEST(only_an_armed_descriptor_is_signalled),
 		TEST(a_directory_that_is_moved_away_is_made_again),
 	};
 

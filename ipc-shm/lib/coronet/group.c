@@ -221,9 +221,10 @@ static bool layer_is_busy(struct cn_group *g)
 }
 
 /** Prepares a sleep on the descriptor. @return false: there is work, or the node is gone */
-static bool arm(struct cn_group *g)
+static bool arm(struct cn_group *g, bool polls)
 {
-	cs_error_t err = g->error != CS_OK ? g->error : g->link.ops->arm(g->link.env, g->cursor);
+	cs_error_t err =
+		g->error != CS_OK ? g->error : g->link.ops->arm(g->link.env, g->cursor, polls);
 
 	if (err != CS_ERR_TRY_AGAIN) {
 		g->error = err;
@@ -258,14 +259,14 @@ CN_PUBLIC cs_error_t coronet_poll(
 	}
 	cn_group_release(g);
 	/* An edge-triggered caller is told of a hang-up only once, so it must learn of it here. */
-	if (!arm(g) && g->error != CS_OK) {
+	if (!arm(g, false) && g->error != CS_OK) {
 		return g->layer != NULL ? g->layer->poll(g, events, limit, n)
 					: cn_group_poll(g, events, limit, n);
 	}
 	return CS_OK;
 }
 
-static cs_error_t sleep_on_descriptors(const struct cn_group *g, int timeout_ms)
+static cs_error_t sleep_on_descriptors(struct cn_group *g, int timeout_ms)
 {
 	struct pollfd p[] = {{.fd = g->link.ops->fd(g->link.env), .events = POLLIN},
 		{.fd = g->layer_fd, .events = POLLIN}};
@@ -273,6 +274,10 @@ static cs_error_t sleep_on_descriptors(const struct cn_group *g, int timeout_ms)
 
 	if (n < 0) {
 		return errno == EINTR ? CS_ERR_INTERRUPT : CS_ERR_NO_MEMORY;
+	}
+	if ((p[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0) {
+		g->error = CS_ERR_LIBRARY;
+		return has_record(g) ? CS_OK : g->error;
 	}
 	return n != 0 ? CS_OK : CS_ERR_TIMEOUT;
 }
@@ -296,7 +301,7 @@ CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 	}
 	g->muted_steps = MUTED_STEPS;
 	/* No yielding first: where members share CPUs with the daemons, it delays the delivery. */
-	if (!arm(g)) {
+	if (!arm(g, true)) {
 		return has_record(g) ? CS_OK : g->error;
 	}
 	return sleep_on_descriptors(g, timeout_ms);
@@ -318,6 +323,6 @@ CN_PUBLIC cs_error_t coronet_fd(coronet_group_t group, int *fd)
 	g->watched = true;
 	*fd = g->epfd;
 	/* The caller's last poll may have been the empty one after which it sleeps. */
-	(void)arm(g); /* if there is work, the descriptor is readable */
+	(void)arm(g, false); /* if there is work, the descriptor is readable */
 	return CS_OK;
 }

@@ -146,13 +146,13 @@ static int take_byte(void *env)
 	}
 }
 
-static cs_error_t arm(void *env, uint64_t cursor)
+static cs_error_t arm(void *env, uint64_t cursor, bool polls)
 {
 	static const struct cn_bell_ops ops = {.more = has_more, .take = take_byte};
 	struct link *l = env;
 	int rc = cn_bell_rest(&l->conn->shared->deliver.armed, cursor, &ops, l);
 
-	if (rc < 0 || cn_conn_is_dead(l->conn, true)) {
+	if (rc < 0 || (!polls && cn_conn_is_dead(l->conn, true))) {
 		return CS_ERR_LIBRARY;
 	}
 	return rc == 0 ? CS_OK : CS_ERR_TRY_AGAIN;

@@ -43,9 +43,10 @@ struct cn_group_link_ops {
 	/**
 	 * Makes fd() readable when, and not before, there is work behind this delivery cursor.
 	 *
+	 * @param polls the caller passes fd() to poll() next, and so sees a hang-up itself
 	 * @return CS_OK; CS_ERR_TRY_AGAIN, which is not final: there is; CS_ERR_LIBRARY
 	 */
-	cs_error_t (*arm)(void *env, uint64_t cursor);
+	cs_error_t (*arm)(void *env, uint64_t cursor, bool polls);
 	int (*fd)(void *env);
 	/** Waits for the answer to CN_ASK_CPG_RECORD, and returns it. NULL: there is no node. */
 	cs_error_t (*find_record)(void *env, const struct cn_ipc_cpg_name *group);

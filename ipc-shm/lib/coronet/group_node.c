@@ -61,12 +61,13 @@ static cs_error_t idle(void *env)
 	return l->client->idle(l->client_env);
 }
 
-static cs_error_t arm(void *env, uint64_t cursor)
+static cs_error_t arm(void *env, uint64_t cursor, bool polls)
 {
 	const struct link *l = env;
 	cs_error_t err = group_error(l->node->arm()); /* first: it may deliver */
 
-	return err == CS_OK ? l->client->arm(l->client_env, cursor) : err;
+	(void)polls; /* an epoll set does not pass a hang-up on */
+	return err == CS_OK ? l->client->arm(l->client_env, cursor, false) : err;
 }
 
 static int fd_of(void *env)

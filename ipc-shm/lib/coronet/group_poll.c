@@ -346,7 +346,7 @@ static cs_error_t step_node(struct cn_group *g)
 	uint64_t before;
 	cs_error_t err;
 
-	if (g->muted_steps == 0 || g->watched || g->layer != NULL) {
+	if (g->muted_steps == 0 || g->watched) {
 		return g->link.ops->progress(g->link.env);
 	}
 	g->muted_steps--;

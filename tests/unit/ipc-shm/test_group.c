@@ -7,6 +7,8 @@
 #include "tests/unit/ipc-shm/group_bed.h"
 
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -227,8 +229,9 @@ static cs_error_t deliver_and_signal(void *env)
 	return CS_OK;
 }
 
-static cs_error_t arm(void *env, uint64_t cursor)
+static cs_error_t arm(void *env, uint64_t cursor, bool polls)
 {
+	(void)polls;
 	((struct cn_spsc_var_ctl *)env)->armed = cursor | 1;
 	return CS_OK;
 }
@@ -258,9 +261,50 @@ static void poll__own_step_after_a_wait__signals_only_a_descriptor(void **state)
 	assert_false(signalled);
 
 	assert_int_equal(coronet_wait(group, 0), CS_ERR_TIMEOUT);
+	g->layer = &(const struct cn_group_layer){.poll = cn_group_poll};
+	expect_poll(CS_OK, 1);
+	assert_false(signalled);
+	g->layer = NULL;
+
+	assert_int_equal(coronet_wait(group, 0), CS_ERR_TIMEOUT);
 	g->watched = true;
 	expect_poll(CS_OK, 1);
 	assert_true(signalled);
+}
+
+static int sockets[2];
+
+/** The daemon delivers a message and ends, just before the sleep. */
+static cs_error_t arm_and_hang_up(void *env, uint64_t cursor, bool polls)
+{
+	(void)cursor;
+	assert_true(polls);
+	assert_int_equal(deliver_and_signal(env), CS_OK);
+	assert_int_equal(close(sockets[1]), 0);
+	return CS_OK;
+}
+
+static int socket_fd(void *env)
+{
+	(void)env;
+	return sockets[0];
+}
+
+static void wait__hang_up__last_events_then_an_error(void **state)
+{
+	static struct cn_group_link_ops ops = {.arm = arm_and_hang_up, .fd = socket_fd};
+	struct cn_group *g = cn_group_get(group);
+
+	(void)state;
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets), 0);
+	ops.close = g->link.ops->close;
+	g->link.ops = &ops;
+	g->link.env = g->link.deliver.ctl;
+	assert_int_equal(coronet_wait(group, -1), CS_OK);
+	expect_poll(CS_OK, 1);
+	assert_int_equal(coronet_wait(group, -1), CS_ERR_LIBRARY);
+	expect_poll(CS_ERR_LIBRARY, 0);
+	assert_int_equal(close(sockets[0]), 0);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -275,6 +319,7 @@ int main(void)
 		CASE(poll__no_memory__the_event_stays_next),
 		CASE(poll__malformed_record__earlier_events_then_an_error_for_good),
 		CASE(poll__own_step_after_a_wait__signals_only_a_descriptor),
+		CASE(wait__hang_up__last_events_then_an_error),
 		CASE(open__all_handles_in_use__refused),
 	};
 

@@ -15,6 +15,10 @@
 #define CATCH_UP_RATE_MIN 1000000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
+/** A replica that does not sleep compares its status with the last report so often. */
+#define STATUS_INTERVAL CN_MS(1)
+
+static void report(struct cn_replica_base *r, cn_ns now);
 
 bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
 	const struct cn_replica_part parts[2])
@@ -50,7 +54,13 @@ static bool layer_busy(struct cn_group *g)
 {
 	struct cn_replica_base *r = g->layer_env;
 
-	return r->polling || (r->kind->arm != NULL && !r->kind->arm(r));
+	if (r->polling) {
+		return true;
+	}
+	if (r->is_unreported) {
+		report(r, cn_clock_now());
+	}
+	return r->kind->arm != NULL && !r->kind->arm(r);
 }
 
 static void layer_close(struct cn_group *g)
@@ -352,13 +362,15 @@ CN_PUBLIC const char *coronet_replica_explain(coronet_group_t group)
 }
 
 /** Tells the daemons where the replica stands, if that has changed or was long ago. */
-static void report(const struct cn_replica_base *r, cn_ns now)
+static void report(struct cn_replica_base *r, cn_ns now)
 {
 	bool durable = r->config.directory != NULL;
 	struct cn_replica_report out;
 	struct cn_durable_status s;
 
 	describe(r, &s);
+	r->described_at = now;
+	r->is_unreported = false;
 	if (!cn_group_report_due(r->group, cn_durable_summary(&s), now)) {
 		return;
 	}
@@ -441,7 +453,11 @@ static cs_error_t turn(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_slee
 	if (*ret_n != 0) {
 		cn_linger_worked(&r->linger);
 	}
-	report(r, now);
+	r->is_unreported = true;
+	if (now - r->described_at >= STATUS_INTERVAL || now >= r->group->report.due_at ||
+		r->kind->error(r) != CS_OK) {
+		report(r, now);
+	}
 	next = CN_MIN(next, r->detached ? r->rejoin_at : now + CN_REPLICA_REPORT_INTERVAL / 2);
 	*ret_n += lost; /* so that the caller polls again at once */
 	*ret_sleep = next > now ? next - now : 0;

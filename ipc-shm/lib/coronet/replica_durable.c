@@ -23,6 +23,8 @@
 
 /** About a fast disk's sync. Each commit would otherwise wake a replica two or three times. */
 #define BUSY_POLL CN_US(300)
+/** A poll without events ticks only when that is due, or after so long: some state has no timer. */
+#define TICK_INTERVAL CN_MS(1)
 /** A sequencer that leaves waits so long at most for its successor. */
 #define HAND_OVER_MAX   CN_SEC(1)
 #define HAND_OVER_SLEEP CN_US(20)
@@ -47,7 +49,8 @@ struct replica {
 	struct cn_buffer image;               /**< for coronet_replica_sessions() */
 	struct cn_alarm alarm;
 	cn_ns tick_at; /**< the next tick is due */
-	int dir_fd;    /**< for the free space, wherever the program changes to; -1: none */
+	cn_ns ticked_at;
+	int dir_fd; /**< for the free space, wherever the program changes to; -1: none */
 	char name[CORONET_NAME_MAX + 1];
 	char path[];
 };
@@ -188,19 +191,34 @@ static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
 {
 	struct replica *r = (struct replica *)base;
 	struct cn_store_request *request;
+	bool has_input;
+	cn_ns next;
 
+	if (!base->group->watched) {
+		cn_disk_thread_disarm(r->disk); /* otherwise another thread may be asleep */
+	}
 	while ((request = cn_disk_thread_take(r->disk)) != NULL) {
 		cn_durable_complete(r->protocol, request);
 		++*n;
 	}
-	if (r->listener != NULL && cn_service_listener_poll(r->listener, now) != 0) {
-		(void)cn_server_step(&r->listener->server, now); /* the next step tells that too */
-		++*n;
+	has_input = r->listener != NULL && cn_service_listener_poll(r->listener, now) != 0;
+	*n += has_input;
+	if (*n == 0 && now < r->tick_at && now - r->ticked_at < TICK_INTERVAL) {
+		return r->tick_at;
 	}
-	r->tick_at = cn_durable_tick(r->protocol, now);
+	r->ticked_at = now;
+	r->tick_at = CN_NEVER; /* a callback may ask for the next */
 	if (r->listener != NULL) {
-		r->tick_at = cn_ns_min(r->tick_at, cn_server_step(&r->listener->server, now));
+		cn_service_listener_tick(r->listener, now);
 	}
+	if (has_input) {
+		(void)cn_server_step(&r->listener->server, now); /* the next step tells that too */
+	}
+	next = cn_durable_tick(r->protocol, now);
+	if (r->listener != NULL) {
+		next = cn_ns_min(next, cn_server_step(&r->listener->server, now));
+	}
+	r->tick_at = cn_ns_min(r->tick_at, next);
 	*n += *n == 0 && r->tick_at <= now; /* an event loop must not sleep on work that is left */
 	return r->tick_at;
 }
@@ -209,6 +227,9 @@ static bool arm(struct cn_replica_base *base)
 {
 	struct replica *r = (struct replica *)base;
 
+	if (r->listener != NULL) {
+		r->listener->poll_at = 0; /* a new connection may end the sleep */
+	}
 	cn_alarm_set(&r->alarm, r->tick_at);
 	return cn_disk_thread_arm(r->disk);
 }
@@ -216,11 +237,13 @@ static bool arm(struct cn_replica_base *base)
 static void detach(struct cn_replica_base *r)
 {
 	cn_durable_detach(protocol_of(r));
+	((struct replica *)r)->tick_at = 0;
 }
 
 static void attach(struct cn_replica_base *r)
 {
 	cn_durable_attach(protocol_of(r), r->group->link.self);
+	((struct replica *)r)->tick_at = 0;
 }
 
 static cs_error_t final_error(const struct cn_replica_base *r)
@@ -233,9 +256,9 @@ static cs_error_t request_tick(struct cn_replica_base *base, cs_error_t err)
 {
 	struct replica *r = (struct replica *)base;
 
-	if (err == CS_OK && !base->polling) {
+	if (err == CS_OK) {
 		r->tick_at = 0;
-		if (base->group->watched) {
+		if (!base->polling && base->group->watched) {
 			cn_disk_thread_wake(r->disk);
 		}
 	}
@@ -317,12 +340,14 @@ cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint64_t *ret_numb
 
 cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
 {
+	((struct replica *)r)->tick_at = 0; /* a snapshot may wait for it */
 	return cn_durable_stored(protocol_of(r), index);
 }
 
 void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len)
 {
 	cn_durable_retain(protocol_of(r), len);
+	((struct replica *)r)->tick_at = 0;
 }
 
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r)

@@ -32,6 +32,8 @@ struct cn_replica_base {
 	cn_ns busy_poll; /**< how long it polls after an event, before it sleeps */
 	uint8_t caveat;  /**< enum cn_fs_caveat, of the directory */
 	struct cn_linger linger;
+	cn_ns described_at; /**< when its status was last compared with its report */
+	bool is_unreported; /**< it has run since, so it compares again before it sleeps */
 };
 
 /** The operations of a kind. Only event(), tick(), detach() and destroy() run callbacks. */

@@ -5,14 +5,19 @@
  */
 #include <coronet/coronet.h>
 
+#include <linux/magic.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -298,6 +303,86 @@ static void busy_polling(int policy, bool expected)
 	EXPECT(coronet_leave(group), CS_OK);
 }
 
+static _Thread_local unsigned n_file_writes, n_epolls;
+
+__attribute__((visibility("default"))) ssize_t pwritev2(
+	int fd, const struct iovec *iodev, int count, off_t offset, int flags)
+{
+	n_file_writes++;
+	return syscall(SYS_pwritev2, fd, iodev, count, offset, 0, flags);
+}
+
+__attribute__((visibility("default"))) int epoll_wait(
+	int epfd, struct epoll_event *events, int maxevents, int timeout)
+{
+	n_epolls++;
+	return epoll_pwait(epfd, events, maxevents, timeout, NULL);
+}
+
+static void begin(const char *name, struct coronet_replica_config config)
+{
+	EXPECT(coronet_replica_create(name, config.directory), CS_OK);
+	join(name);
+	EXPECT(coronet_replicate(group, &config), CS_OK);
+	poll_until(CORONET_REASON_NONE);
+}
+
+/** The caller's thread writes to memory, and never to a disk, which may hang. */
+static void appends_in(const char *name, const char *directory)
+{
+	struct coronet_replica_config config = good;
+	struct statfs fs;
+
+	config.directory = directory;
+	begin(name, config);
+	EXPECT(statfs(directory, &fs), 0);
+	n_file_writes = 0;
+	for (uint64_t i = 1; i <= 50; i++) {
+		EXPECT(coronet_replica_write(group, "x", 1, NULL), CS_OK);
+		while (n_done != i) {
+			EXPECT(coronet_replica_poll(group, -1, NULL), CS_OK);
+		}
+	}
+	EXPECT(n_file_writes != 0, fs.f_type == TMPFS_MAGIC);
+	EXPECT(coronet_leave(group), CS_OK);
+}
+
+static long now_ms(void)
+{
+	struct timespec now;
+
+	EXPECT(clock_gettime(CLOCK_MONOTONIC, &now), 0);
+	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/** A port without connections costs a poll no system call, and still ends a sleep. */
+static void unused_port(void)
+{
+	const struct sockaddr_in port = {AF_INET, htons(7100), {htonl(INADDR_LOOPBACK)}, {0}};
+	const int client = socket(AF_INET, SOCK_STREAM, 0);
+	struct coronet_replica_config config = good;
+	long began;
+	size_t n;
+
+	config.directory = "port";
+	config.listen = "127.0.0.1:7100";
+	config.cleartext = true;
+	begin("port", config);
+	began = now_ms();
+	n_epolls = 0;
+	for (unsigned i = 0; i < 10000; i++) {
+		EXPECT(coronet_replica_poll(group, 0, NULL), CS_OK);
+	}
+	EXPECT(n_epolls <= now_ms() - began + 2, true);
+	EXPECT(connect(client, (const struct sockaddr *)&port, sizeof port), 0);
+	EXPECT(coronet_wait(group, -1), CS_OK);
+	n_epolls = 0;
+	EXPECT(coronet_replica_poll(group, 0, &n), CS_OK);
+	EXPECT(n_epolls, 1);
+	EXPECT(coronet_leave(group), CS_OK);
+	EXPECT(close(client), 0);
+}
+
 int main(int argc, char **argv)
 {
 	EXPECT(argc == 2 && chdir(argv[1]) == 0, true);
@@ -305,6 +390,9 @@ int main(int argc, char **argv)
 	create();
 	write_and_read_beside_a_loop();
 	restart();
+	appends_in("disk", "disk");
+	appends_in("memory", "/dev/shm/memory");
+	unused_port();
 	busy_polling(SCHED_OTHER, true);
 	busy_polling(SCHED_BATCH, false);
 	printf("%u checks of the calls\n", n_checks);

@@ -23,6 +23,8 @@
 #define BATCH_MIN   64u
 #define BATCH_MAX   1024u
 #define SOCKET_TIME CN_US(20)
+/** A replica without connections asks for the first so often, and after each sleep. */
+#define ACCEPT_INTERVAL CN_MS(1)
 
 #define READABLE (EPOLLIN | EPOLLRDHUP)
 /** How a balancer's health check begins. No TLS record and no frame does. */
@@ -299,15 +301,12 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 	const int max = (int)CN_MIN(BATCH_MIN + (now - l->polled_at) / SOCKET_TIME, BATCH_MAX);
 	int n;
 
-	follow_files(l, now); /* first, since it frees connections that events would point to */
-	n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, max, 0) : 0;
-	l->polled_at = now;
-	report_handshakes(l);
-	cn_refusals_tick(&l->refusals, now);
-	if (l->paused != 0 && now >= l->paused_until) {
-		l->callers |= l->paused;
-		l->paused = 0;
+	if (l->epoll_fd < 0 || (l->server.n_connections == 0 && now < l->poll_at)) {
+		return 0;
 	}
+	n = epoll_wait(l->epoll_fd, events, max, 0);
+	l->polled_at = now;
+	l->poll_at = now + ACCEPT_INTERVAL;
 	for (int i = 0; i < n; i++) {
 		struct connection *c = events[i].data.ptr;
 
@@ -321,10 +320,21 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 			cn_list_add_tail(&l->handshakes, &c->ready);
 		}
 	}
+	return n > 0 ? (size_t)n : 0;
+}
+
+void cn_service_listener_tick(struct cn_service_listener *l, cn_ns now)
+{
+	follow_files(l, now);
+	report_handshakes(l);
+	cn_refusals_tick(&l->refusals, now);
+	if (l->paused != 0 && now >= l->paused_until) {
+		l->callers |= l->paused;
+		l->paused = 0;
+	}
 	if (!cn_list_empty(&l->handshakes) || l->callers != 0) {
 		cn_server_expect_handshakes(&l->server, now);
 	}
-	return n > 0 ? (size_t)n : 0;
 }
 
 void cn_service_listener_describe(

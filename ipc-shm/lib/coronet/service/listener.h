@@ -17,6 +17,7 @@ struct cn_service_listener {
 	cn_ns paused_until; /**< and when it is tried again */
 	unsigned last_port; /**< at which one was accepted */
 	cn_ns polled_at;
+	cn_ns poll_at; /**< while there is no connection, no poll before this asks the kernel */
 	time_t next_expiry;        /**< no connection's certificate expires before; 0: none does */
 	struct cn_list handshakes; /**< connections whose next step can be done, in this order */
 	struct cn_listen_keys keys;
@@ -48,5 +49,8 @@ void cn_service_listener_describe(
 /** Receives, without waiting; handshakes are left to the server's step. @return the number of
  * sockets with work. @role owner */
 size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now);
+
+/** Follows the files and the time. It comes between a poll and the server's step. @role owner */
+void cn_service_listener_tick(struct cn_service_listener *l, cn_ns now);
 
 #endif

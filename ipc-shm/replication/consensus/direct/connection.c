@@ -222,13 +222,11 @@ static void send_ack(struct cn_durable *d, struct cn_durable_peer *p, enum cn_di
 	}
 }
 
-static struct cn_stream_segment next_segment(
+/** @return the end of what may be sent to this peer */
+static uint64_t end_of(
 	const struct cn_durable *d, const struct cn_durable_peer *p, enum cn_direct_stream stream)
 {
-	const struct cn_direct_connection *c = &p->connection;
-
-	return cn_stream_next(&c->out[stream], &d->direct.limits,
-		stream == CN_STREAM_UNICAST ? c->unicast_end : cn_direct_released(d), d->now);
+	return stream == CN_STREAM_UNICAST ? p->connection.unicast_end : cn_direct_released(d);
 }
 
 /** The peers of one datagram, and what it is to each. */
@@ -239,8 +237,12 @@ struct recipients {
 	struct cn_stream_segment segments[CN_DURABLE_PEERS_MAX];
 };
 
-/** Followers that keep up need the same bytes, which the node then copies and encrypts once. */
-static void gather(struct cn_durable *d, struct cn_durable_peer *first,
+/**
+ * Followers that keep up need the same bytes, which the node then copies and encrypts once.
+ *
+ * @return false if the first has nothing to get
+ */
+static CN_NOINLINE bool gather(struct cn_durable *d, struct cn_durable_peer *first,
 	enum cn_direct_stream stream, struct recipients *to)
 {
 	const struct cn_durable_peer *end =
@@ -250,9 +252,10 @@ static void gather(struct cn_durable *d, struct cn_durable_peer *first,
 	for (struct cn_durable_peer *p = first; p < end; p++) {
 		const struct cn_stream_segment *s = &to->segments[to->n];
 
-		to->segments[to->n] = next_segment(d, p, stream);
+		to->segments[to->n] = cn_stream_next(&p->connection.out[stream], &d->direct.limits,
+			end_of(d, p, stream), d->now);
 		if (to->segments[0].kind == CN_SEGMENT_NONE) {
-			return;
+			return false;
 		}
 		if (p == first || (cn_direct_streams_to(d, p) && s->kind == to->segments[0].kind &&
 					  s->range.from == to->segments[0].range.from &&
@@ -261,9 +264,10 @@ static void gather(struct cn_durable *d, struct cn_durable_peer *first,
 			to->senders[to->n++] = &p->connection.out[stream];
 		}
 	}
+	return true;
 }
 
-static bool send_segment(struct cn_durable *d, const struct cn_stream_buffer *buffer,
+static CN_NOINLINE bool send_segment(struct cn_durable *d, const struct cn_stream_buffer *buffer,
 	enum cn_direct_stream stream, const struct recipients *to)
 {
 	const struct cn_stream_range range = to->segments[0].range;
@@ -296,22 +300,22 @@ static bool send_segment(struct cn_durable *d, const struct cn_stream_buffer *bu
 	return true;
 }
 
-static void send_stream(struct cn_durable *d, struct cn_durable_peer *p,
+static CN_ALWAYS_INLINE void send_stream(struct cn_durable *d, struct cn_durable_peer *p,
 	const struct cn_stream_buffer *buffer, enum cn_direct_stream stream)
 {
-	struct cn_stream_stall *stall = &p->connection.out[stream].stall;
+	struct cn_stream_sender *s = &p->connection.out[stream];
 	struct recipients to;
 
-	for (gather(d, p, stream, &to); to.n != 0; gather(d, p, stream, &to)) {
+	while (!cn_stream_is_idle(s, end_of(d, p, stream), d->now) && gather(d, p, stream, &to)) {
 		if (!send_segment(d, buffer, stream, &to)) {
 			return;
 		}
 	}
-	if (stall->n_retransmits >= STALL_RETRANSMITS && d->host.stalled != NULL) {
-		stall->n_retransmits = 0;
+	if (s->stall.n_retransmits >= STALL_RETRANSMITS && d->host.stalled != NULL) {
+		s->stall.n_retransmits = 0;
 		d->host.stalled(d->host.env, p->member.node);
 	}
-	cn_durable_wake(d, p->connection.out[stream].probe_at);
+	cn_durable_wake(d, s->probe_at);
 }
 
 void cn_direct_transmit(struct cn_durable *d)

@@ -135,4 +135,10 @@ static inline size_t cn_stream_readable(const struct cn_stream_ack *r)
 	return (size_t)((r->holes.n != 0 ? r->holes.at[0].from : r->seen) - r->consumed);
 }
 
+/** True if all up to `end` is sent, and neither a probe nor a retransmit is due. */
+static inline bool cn_stream_is_idle(const struct cn_stream_sender *s, uint64_t end, cn_ns now)
+{
+	return end <= s->sent && s->holes.n == 0 && now < s->probe_at;
+}
+
 #endif

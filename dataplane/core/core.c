@@ -530,7 +530,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	/* Before receiving: what misses the token waits for a whole rotation. */
 	work += take_requests(c);
 	now = c->now;
-	received = receive(c);
+	received = now >= c->receive_at ? receive(c) : 0;
 	work += received;
 	work += deliver_blocked(c);
 	work += send_unordered(c);
@@ -617,6 +617,7 @@ void cn_core_run(struct cn_core *c)
 		/* No message follows a heartbeat, so those are no reason to busy-poll. */
 		uint32_t heartbeats = work != 0 ? cn_detect_heartbeats(c) : 0;
 
+		cn_idle_stepped(&waiter, now, work);
 		if (work > heartbeats) {
 			datagrams = c->stats.direct_rx + c->stats.direct_tx - datagrams;
 			/* A small congestion window spreads a flood over many short turns. It is
@@ -627,6 +628,7 @@ void cn_core_run(struct cn_core *c)
 			c->stats.sleeps +=
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));
 		}
+		c->receive_at = waiter.receive_at;
 	}
 	cn_core_end(c);
 }

@@ -43,6 +43,7 @@ struct cn_core {
 	uint64_t frames;      /**< ordered frames sent and received, as of the last review */
 	uint32_t bulk_frames; /**< frames between the last two reviews, if a client sends in bulk */
 	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
+	cn_ns receive_at;  /**< a step before this time does not receive; see idle.h */
 	bool quit;
 	bool sent_burst;  /**< a full one of conf.totem.burst, since stepper.c has last looked */
 	bool worked;      /**< the step before found work */

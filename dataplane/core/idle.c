@@ -49,7 +49,8 @@ uint32_t cn_idle_transport_fds(const struct cn_core_conf *conf, int *ret, cn_ns 
 }
 
 /** Sleeps on the descriptors until the deadline. */
-static struct rung sleep_on(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
+static struct rung sleep_on(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 {
 	struct pollfd fds[CN_IDLE_TRANSPORT_FDS + 2];
 	int list[CN_IDLE_TRANSPORT_FDS];
@@ -58,6 +59,8 @@ static struct rung sleep_on(const struct cn_core_conf *conf, cn_ns now, cn_ns de
 	uint32_t k = cn_idle_transport_fds(conf, list, &longest);
 	cn_ns left = deadline == CN_NEVER ? CN_NEVER : deadline > now ? deadline - now : 0;
 	struct timespec ts;
+	struct rung rung;
+	int n_ready;
 
 	left = cn_ns_min(left, longest);
 	for (uint32_t i = 0; i < k; i++) {
@@ -66,11 +69,17 @@ static struct rung sleep_on(const struct cn_core_conf *conf, cn_ns now, cn_ns de
 	fds[n++] = (struct pollfd){.fd = cn_channel_command_fd(conf->channel), .events = POLLIN};
 	fds[n++] = (struct pollfd){.fd = conf->source->fd(conf->source_env), .events = POLLIN};
 	ts = cn_clock_timespec(left);
-	(void)ppoll(fds, n, left == CN_NEVER ? NULL : &ts, NULL); /* failed: nobody has rung */
-	return (struct rung){.channel = fds[n - 2].revents != 0, .source = fds[n - 1].revents != 0};
+	n_ready = ppoll(fds, n, left == CN_NEVER ? NULL : &ts, NULL); /* failed: nobody has rung */
+	rung = (struct rung){.channel = fds[n - 2].revents != 0, .source = fds[n - 1].revents != 0};
+	if (conf->transport_ops->rx_is_optional && n_ready > 0 && left != CN_NEVER) {
+		w->receive_at = n_ready == rung.channel + rung.source ? now + left : 0;
+		w->woken_before = w->has_polled ? 0 : now + left;
+	}
+	return rung;
 }
 
-static bool block(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
+static bool block(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 {
 	struct rung rung = {0};
 	bool idle = cn_channel_command_arm(conf->channel);
@@ -79,7 +88,7 @@ static bool block(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 		idle = conf->source->arm(conf->source_env) &&
 		       conf->transport_ops->wait_arm(conf->transport);
 		if (idle) {
-			rung = sleep_on(conf, now, deadline);
+			rung = sleep_on(w, conf, now, deadline);
 		}
 		conf->source->disarm(conf->source_env, rung.source);
 	}
@@ -102,10 +111,10 @@ static bool wait_real_time(
 	}
 	if (bulk) {
 		cn_demotion_renew(conf->demotion, now);
-		return block(conf, now, cn_ns_min(deadline, w->bulk_until));
+		return block(w, conf, now, cn_ns_min(deadline, w->bulk_until));
 	}
 	cn_demotion_end(conf->demotion);
-	return block(conf, now, deadline);
+	return block(w, conf, now, deadline);
 }
 
 /** Waiting at normal priority. Once the thread has not slept for STEADY_MIN, it yields with the
@@ -122,7 +131,7 @@ static bool wait_normal(
 	}
 	if (!polls) {
 		w->awake_since = 0;
-		return block(conf, now, deadline);
+		return block(w, conf, now, deadline);
 	}
 	w->awake_since = w->awake_since != 0 ? w->awake_since : now;
 	cn_linger_yield(&w->linger, now);
@@ -201,7 +210,8 @@ bool cn_idle_wait(
 	case CN_IDLE_BLOCK:
 	default:
 		/* The next frame of a busy ring comes sooner than a sleeping thread wakes. */
-		return conf->demotion != NULL ? wait_real_time(w, conf, now, deadline)
-					      : wait_normal(w, conf, now, deadline);
+		w->has_polled = !(conf->demotion != NULL ? wait_real_time : wait_normal)(
+			w, conf, now, deadline);
+		return !w->has_polled;
 	}
 }

@@ -3,6 +3,10 @@
  * How an idle poll core waits: spin (a whole core, lowest latency), yield (sched_yield at most
  * turns), block (sleep on descriptors; the default). Also the loop's clock. No wake-up is lost:
  * before a sleep every queue is armed and looked at again.
+ *
+ * A sleep also polls the transport's sockets. So two steps need not read them: the one after a
+ * sleep that has found them empty, and the one before the next sleep. Both do read if a timer is
+ * due, which must not expire while its packet waits.
  */
 #ifndef CN_IDLE_H
 #define CN_IDLE_H
@@ -31,6 +35,9 @@ enum cn_idle_yield {
 /** State of one waiting thread. All zero at first. */
 struct cn_idle_waiter {
 	struct cn_linger linger; /**< CN_IDLE_BLOCK */
+	cn_ns receive_at;        /**< the next step need not receive before this time */
+	cn_ns woken_before; /**< the deadline of the last sleep, if it is about to sleep again */
+	bool has_polled;    /**< its last wait was no sleep */
 	struct {
 		enum cn_idle_yield next;
 		cn_ns spin_until;
@@ -57,6 +64,20 @@ struct cn_idle_waiter {
 static inline uint32_t cn_idle_units(uint32_t work, uint64_t datagrams)
 {
 	return work + (uint32_t)datagrams * (CN_IDLE_DATAGRAM_UNITS - 1);
+}
+
+/** A step with more work may have left packets in the sockets. */
+#define CN_IDLE_SPARSE_WORK 4u
+/** A step that takes longer may have set a timer that is due by its end. */
+#define CN_IDLE_SPARSE_TIME CN_US(100)
+
+/** Renews `receive_at` after the step that began at `now`. @role data */
+static inline void cn_idle_stepped(struct cn_idle_waiter *w, cn_ns now, uint32_t work)
+{
+	w->receive_at = w->woken_before != 0 && work != 0 && work <= CN_IDLE_SPARSE_WORK
+				? cn_ns_min(w->woken_before, now + CN_IDLE_SPARSE_TIME)
+				: 0;
+	w->woken_before = 0;
 }
 
 /** Tells the waiter that the turn which began at `now` found so many units of work. @role data */

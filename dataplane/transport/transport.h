@@ -255,6 +255,9 @@ struct cn_transport_ops {
 	 * @role control
 	 */
 	int (*capture)(struct cn_transport *t, int fd);
+
+	/** rx() is a system call, and does nothing that the wait_*() operations do not announce. */
+	bool rx_is_optional;
 };
 
 /**

@@ -451,6 +451,7 @@ const struct cn_transport_ops cn_knet_kernel_ops = {
 	.check = check,
 	.wait_fds = wait_fds,
 	.wait_arm = wait_arm,
+	.rx_is_optional = true,
 	.wait_max = wait_max,
 	.links_set = links_set,
 	.links_changed = links_changed,

@@ -224,4 +224,5 @@ const struct cn_transport_ops cn_udp_ops = {
 	.wait_arm = udp_wait_arm,
 	.stalled = udp_stalled,
 	.stats = udp_stats,
+	.rx_is_optional = true,
 };

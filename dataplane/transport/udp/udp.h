@@ -68,7 +68,7 @@ struct cn_transport {
 	struct cn_udp_peer peers[CN_NODES_MAX];
 
 	/* Receiving: what the last call brought and has not been handed out. */
-	uint32_t rx_n;     /**< messages of the last call */
+	uint32_t rx_n;     /**< messages of the last call; the next renews their headers */
 	uint32_t rx_at;    /**< message that is being cut */
 	uint32_t rx_off;   /**< bytes of it handed out */
 	uint32_t rx_empty; /**< reads in a row that found nothing, up to a limit */

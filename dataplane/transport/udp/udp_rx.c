@@ -20,11 +20,23 @@
  * overtakes more costs only retransmissions. */
 #define GROUP_AHEAD_MAX 1024u
 
+/** The kernel overwrites the lengths in the header of each message that it has filled. */
+static void reset_header(struct cn_transport *t, uint32_t i)
+{
+	t->rx_msgs[i].msg_hdr = (struct msghdr){.msg_name = &t->rx_from[i],
+		.msg_namelen = sizeof t->rx_from[i],
+		.msg_iov = &t->rx_iov[i],
+		.msg_iovlen = 1,
+		.msg_control = t->rx_control[i],
+		.msg_controllen = t->conf.offload ? sizeof t->rx_control[i] : 0};
+}
+
 void cn_udp_rx_init(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < CN_UDP_RX_BATCH; i++) {
 		t->rx_iov[i] = (struct iovec){.iov_base = t->rx_buf + (size_t)i * CN_UDP_RX_BUF,
 			.iov_len = CN_UDP_RX_BUF};
+		reset_header(t, i);
 	}
 }
 
@@ -86,20 +98,15 @@ static bool read_socket(struct cn_transport *t, enum cn_udp_fd which, uint32_t m
 {
 	int k;
 
-	for (uint32_t i = 0; i < max; i++) {
-		t->rx_msgs[i].msg_hdr = (struct msghdr){.msg_name = &t->rx_from[i],
-			.msg_namelen = sizeof t->rx_from[i],
-			.msg_iov = &t->rx_iov[i],
-			.msg_iovlen = 1,
-			.msg_control = t->rx_control[i],
-			.msg_controllen = t->conf.offload ? sizeof t->rx_control[i] : 0};
+	for (; t->rx_n != 0; t->rx_n--) {
+		reset_header(t, t->rx_n - 1);
 	}
+	t->rx_at = 0;
 	k = cn_socket_receive(t->fd[which], t->rx_msgs, max);
 	t->stats.rx_calls++;
 	t->rx_empty = k > 0 ? 0 : CN_MIN(t->rx_empty + 1, BUSY_POLL_READS);
 	if (k > 0) {
 		t->rx_n = (uint32_t)k;
-		t->rx_at = 0;
 		t->rx_off = 0;
 		t->rx_group = which == CN_UDP_FD_GROUP;
 		return true;
@@ -243,8 +250,7 @@ uint32_t cn_udp_rx_discard(struct cn_transport *t)
 			seen++;
 		}
 	} while (seen <= old && t->fd[which] >= 0 && read_socket(t, which, CN_UDP_RX_BATCH));
-	t->rx_n = 0;
-	t->rx_at = 0;
+	t->rx_at = t->rx_n;
 	t->rx_off = 0;
 	return n;
 }

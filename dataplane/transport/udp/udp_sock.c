@@ -193,7 +193,6 @@ void cn_udp_sock_close(struct cn_transport *t)
 		cn_descriptor_close(&t->fd[i]);
 	}
 	cn_direct_sockets_close(&t->direct);
-	t->rx_n = 0;
-	t->rx_at = 0;
+	t->rx_at = t->rx_n;
 	t->rx_off = 0;
 }

@@ -9,6 +9,7 @@
 #include "dataplane/core/core.h"
 #include "dataplane/core/demotion.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 #include "rings/ring/pool.h"
 #include "rings/wake/slice.h"
 #include "rings/wake/wake.h"
@@ -20,6 +21,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <setjmp.h>
@@ -105,6 +107,7 @@ struct loop {
 	uint64_t *bell_armed;
 	uint32_t asked; /**< by the client; written by the test */
 	uint32_t heard; /**< by the loop; written by the loop */
+	bool floods;    /**< the client always has a request; atomic */
 	pthread_t thread;
 };
 
@@ -144,7 +147,7 @@ static uint32_t src_poll(void *env, cn_ns now)
 
 	(void)now;
 	if (asked == lp->heard) {
-		return 0;
+		return __atomic_load_n(&lp->floods, __ATOMIC_RELAXED);
 	}
 	lp->heard = asked;
 	answer(lp, asked);
@@ -211,6 +214,50 @@ static void *aligned(size_t size)
 	return p;
 }
 
+/* A transport with a socket, which is an eventfd. The loop answers each packet. */
+
+static struct cn_transport_ops socket_ops;
+static struct loop *socket_loop;
+static int socket_fd = -1;
+
+static uint32_t socket_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
+{
+	eventfd_t what;
+
+	if (eventfd_read(socket_fd, &what) == 0) {
+		answer(socket_loop, (uint32_t)what);
+	}
+	return fake_ops.rx(t, ret, max);
+}
+
+static int socket_wait_fds(const struct cn_transport *t, int *ret, uint32_t max)
+{
+	(void)t;
+	(void)max;
+	*ret = socket_fd;
+	return 1;
+}
+
+static int socket_open(void **state)
+{
+	static struct loop lp;
+
+	*state = socket_loop = &lp;
+	socket_ops = fake_ops;
+	socket_ops.rx = socket_rx;
+	socket_ops.wait_fds = socket_wait_fds;
+	socket_ops.rx_is_optional = true;
+	socket_fd = eventfd(0, EFD_NONBLOCK);
+	return socket_fd < 0;
+}
+
+static int socket_close(void **state)
+{
+	(void)state;
+	cn_descriptor_close(&socket_fd);
+	return 0;
+}
+
 /** All of it but the thread. */
 static void loop_make(struct loop *lp, enum cn_idle idle)
 {
@@ -219,7 +266,7 @@ static void loop_make(struct loop *lp, enum cn_idle idle)
 	struct cn_channel_conf channel = {
 		.size = sizeof channel, .n_frames = 16, .n_other = 64, .wakeups = true};
 	struct cn_core_conf conf = {.size = sizeof conf,
-		.transport_ops = &fake_ops,
+		.transport_ops = socket_fd >= 0 ? &socket_ops : &fake_ops,
 		.delivery = &delivery_ops,
 		.delivery_env = lp,
 		.source = &source_ops,
@@ -327,6 +374,73 @@ static void idle_wait__block__no_wakeup_is_lost(void **state)
 {
 	(void)state;
 	ask_all(CN_IDLE_BLOCK, TURNS);
+}
+
+static void ask_socket(struct loop *lp, uint32_t n)
+{
+	assert_int_equal(eventfd_write(socket_fd, n), 0);
+	assert_int_equal(next_event(lp).grow.engine, n);
+}
+
+static void await_arming(const struct loop *lp)
+{
+	for (int ms = 0; __atomic_load_n(lp->bell_armed, __ATOMIC_ACQUIRE) == 0; ms++) {
+		assert_true(ms < PATIENCE_MS);
+		(void)poll(NULL, 0, 1); /* a sleep */
+	}
+}
+
+static void idle_wait__packet_while_a_step_skips_the_socket__is_received(void **state)
+{
+	struct loop *lp = *state;
+
+	loop_open(lp, CN_IDLE_BLOCK);
+	for (uint32_t i = 1; i <= TURNS; i++) {
+		ask_bell(lp, 2 * i);
+		for (uint32_t pause = i * 37 % 211; pause != 0; pause--) {
+			(void)cn_clock_now(); /* to pass the time */
+		}
+		ask_socket(lp, 2 * i + 1);
+	}
+	await_arming(lp);
+	__atomic_store_n(&lp->floods, true, __ATOMIC_RELAXED);
+	ask_bell(lp, 1);
+	ask_socket(lp, 2); /* although the thread never sleeps again */
+	loop_close(lp);
+}
+
+/** Sleeps once, as the test's own thread, and plays the two steps that follow. */
+static void expect_steps(struct loop *lp, struct cn_idle_waiter *w, cn_ns first, cn_ns second)
+{
+	assert_true(cn_idle_wait(w, &lp->conf, CN_SEC(1), CN_SEC(1) + CN_US(1)));
+	assert_int_equal(w->receive_at, first);
+	cn_idle_stepped(w, CN_SEC(1), 1);
+	assert_int_equal(w->receive_at, second);
+	cn_idle_stepped(w, CN_SEC(1), 1);
+	assert_int_equal(w->receive_at, 0);
+}
+
+static void idle_wait__sleep_has_polled_the_socket__no_read_before_the_deadline(void **state)
+{
+	const cn_ns deadline = CN_SEC(1) + CN_US(1);
+	struct cn_idle_waiter w = {0};
+	struct loop *lp = *state;
+
+	loop_make(lp, CN_IDLE_BLOCK);
+	expect_steps(lp, &w, 0, 0); /* it has timed out */
+	assert_int_equal(eventfd_write(src_fd(lp), 1), 0);
+	expect_steps(lp, &w, deadline, deadline);
+	assert_int_equal(eventfd_write(socket_fd, 1), 0);
+	expect_steps(lp, &w, 0, deadline);
+	assert_int_equal(eventfd_write(src_fd(lp), 1), 0);
+	expect_steps(lp, &w, 0, deadline);
+	w.has_polled = true;
+	expect_steps(lp, &w, 0, 0);
+	socket_ops.rx_is_optional = false;
+	expect_steps(lp, &w, 0, 0);
+	assert_int_equal(eventfd_read(socket_fd, &(eventfd_t){0}), 0);
+	assert_int_equal(pthread_create(&lp->thread, NULL, run, lp), 0);
+	loop_close(lp);
 }
 
 static void idle_wait__yield_and_spin__answered_too(void **state)
@@ -569,12 +683,15 @@ static void demotion__timer_expires_before_it__the_watchdog_comes_again(void **s
 	await_promotion();
 }
 
-#define RT_TEST(name) cmocka_unit_test_setup_teardown(name, rt_open, rt_close)
+#define SOCKET_TEST(name) cmocka_unit_test_setup_teardown(name, socket_open, socket_close)
+#define RT_TEST(name)     cmocka_unit_test_setup_teardown(name, rt_open, rt_close)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(idle_wait__block__no_wakeup_is_lost),
+		SOCKET_TEST(idle_wait__packet_while_a_step_skips_the_socket__is_received),
+		SOCKET_TEST(idle_wait__sleep_has_polled_the_socket__no_read_before_the_deadline),
 		cmocka_unit_test(idle_wait__yield_and_spin__answered_too),
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
 		RT_TEST(idle_wait__yield__yields_at_each_turn),

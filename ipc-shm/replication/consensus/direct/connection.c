@@ -264,7 +264,7 @@ static CN_NOINLINE bool gather(struct cn_durable *d, struct cn_durable_peer *fir
 			to->senders[to->n++] = &p->connection.out[stream];
 		}
 	}
-	return true;
+	return to->n != 0;
 }
 
 static CN_NOINLINE bool send_segment(struct cn_durable *d, const struct cn_stream_buffer *buffer,

@@ -374,11 +374,17 @@ static void unused_port(void)
 		EXPECT(coronet_replica_poll(group, 0, NULL), CS_OK);
 	}
 	EXPECT(n_epolls <= now_ms() - began + 2, true);
+	for (unsigned i = 0; i < 100; i++) {
+		(void)coronet_wait(
+			group, 0); /* however it ends, a connection might have ended it */
+		n_epolls = 0;
+		EXPECT(coronet_replica_poll(group, 0, NULL), CS_OK);
+		EXPECT(n_epolls, 1);
+	}
 	EXPECT(connect(client, (const struct sockaddr *)&port, sizeof port), 0);
 	EXPECT(coronet_wait(group, -1), CS_OK);
-	n_epolls = 0;
 	EXPECT(coronet_replica_poll(group, 0, &n), CS_OK);
-	EXPECT(n_epolls, 1);
+	EXPECT(n != 0, true);
 	EXPECT(coronet_leave(group), CS_OK);
 	EXPECT(close(client), 0);
 }

@@ -115,7 +115,9 @@ def variants(run: Run) -> None:
     except NotRun as reason:
         run.note(f"AF_XDP was left out: {reason}.")
     take_turns([run for _ in run.turns(3)], kinds, [
+        (CORONET, disk, {}, [ONE, MANY]),
         ("xdp", disk, {}, [ONE, MANY]),
+        ("embedded", disk, {}, [ONE, MANY]),
         ("xdp-embedded", disk, {}, [ONE, MANY]),
         (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
         (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
@@ -239,10 +241,12 @@ WRITES = Section(
     (*AGAINST_LIBRAFT, Ratio("Coronet against the limit", other=LIMIT),
      Ratio("against the baseline", other=BASELINE)))
 VARIANTS = Section(
-    "durable-variants", "acknowledged writes on AF_XDP, and without a sync", variants, 80,
+    "durable-variants", "acknowledged writes on AF_XDP, and without a sync", variants, 160,
     {"libraft": "libraft", CORONET: "Coronet", "embedded": "Coronet, embedded", "xdp": "AF_XDP",
      "xdp-embedded": "AF_XDP, embedded", BASELINE: "baseline"},
-    (*AGAINST_LIBRAFT, Ratio("against the baseline", other=BASELINE)))
+    (*AGAINST_LIBRAFT, Ratio("AF_XDP against sockets", "xdp", CORONET),
+     Ratio("AF_XDP against sockets, embedded", "xdp-embedded", "embedded"),
+     Ratio("against the baseline", other=BASELINE)))
 PAUSES = Section(
     "replica-faults", "the longest time without a commit, through a fault", pauses, 130,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"},

@@ -34,6 +34,8 @@
 /** Receive bursts of one discard() at most. */
 #define DISCARD_BURSTS 1024u
 
+_Static_assert(CN_DPDK_PORTS == 2, "dpdk_rx() reads both");
+
 /** The memory is taken before the transport is opened, for the pool that open() gets. */
 static struct cn_dpdk_memory memory;
 /** The ports for which it was taken, with what an AF_XDP port learns from the kernel. */
@@ -336,21 +338,17 @@ static CN_NOINLINE void loop_back(struct cn_transport *t, const struct cn_frame 
 /** @return false: not enough room for it now */
 static bool send_one(struct cn_transport *t, const struct cn_tx *tx)
 {
-	uint32_t mask;
-
 	/* No link is asked: a node that is cut off is a ring of its own. */
 	if (tx->to == t->conf.me) {
 		loop_back(t, tx->frame);
 		return true;
 	}
-	mask = cn_trunk_mask(t, tx);
-	if (mask == 0) {
+	if (!cn_trunk_send(t, tx)) {
 		return false;
 	}
 	if (tx->to == CN_TO_ALL && tx->loop) {
 		loop_back(t, tx->frame);
 	}
-	cn_trunk_send(t, tx, mask);
 	return true;
 }
 
@@ -412,7 +410,7 @@ static CN_NOINLINE void drop_unadopted(struct cn_transport *t, struct cn_frame *
 }
 
 /** Enters received frames into the pool's books. @return frames that may be held */
-static uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
+static CN_NOINLINE uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
 {
 	uint32_t kept = 0;
 
@@ -429,7 +427,7 @@ static uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
 	return kept;
 }
 
-static uint32_t receive_from(
+static CN_ALWAYS_INLINE uint32_t receive_from(
 	struct cn_transport *t, struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max)
 {
 	uint32_t n = 0;
@@ -446,17 +444,18 @@ static uint32_t receive_from(
 	return n;
 }
 
-static uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
+static CN_NOINLINE uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 {
 	register_thread(t);
 	if (t->knet != NULL) {
 		return cn_dpdk_knet_rx(t, ret, max);
 	}
 	uint32_t n = cn_loop_take(&t->loop, ret, max);
-	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
-		n += receive_from(t, &t->port[i], ret + n, max - n);
+	n += receive_from(t, &t->port[0], ret + n, max - n);
+	if (t->dpdk.n_ports > 1) {
+		n += receive_from(t, &t->port[1], ret + n, max - n);
+		cn_trunk_look(t);
 	}
-	cn_trunk_look(t);
 	cn_trunk_flush(t); /* answers, and what was left */
 	return n;
 }

@@ -163,8 +163,9 @@ struct cn_dpdk_port {
 	struct cn_netflow group; /**< headers to the group */
 	uint32_t n_txq;
 	struct rte_mbuf *txq[CN_DPDK_TXQ];
-	bool pump_armed; /**< the owner may be asleep */
-	bool intr_look;  /**< the link has come up, and with it perhaps an interrupt; atomic */
+	struct rte_mbuf *burst[CN_DPDK_BURST]; /**< what cn_nic_rx() has just received */
+	bool pump_armed;                       /**< the owner may be asleep */
+	bool intr_look; /**< the link has come up, and with it perhaps an interrupt; atomic */
 	struct rte_ip_frag_tbl *frag_table;
 	struct rte_ip_frag_death_row frag_dead;
 	struct cn_ethdev_settings dev;

@@ -6,6 +6,7 @@
 
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/ethdev.h"
+#include "dataplane/transport/dpdk/pump.h"
 #include "dataplane/transport/dpdk/steer.h"
 #include "rings/base/assert.h"
 #include "rings/base/descriptor.h"
@@ -343,7 +344,8 @@ static bool serve_bond(struct cn_dpdk_port *p, uint64_t tsc)
 	return !p->paused;
 }
 
-uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
+static CN_ALWAYS_INLINE uint32_t poll_device(
+	struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
 {
 	uint64_t tsc = rte_rdtsc();
 	uint32_t n = 0;
@@ -385,6 +387,49 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 			p->polled.tsc, (rte_rdtsc() - tsc) * CN_MIN(p->polled.polls, TIMED_POLLS));
 	}
 	return n;
+}
+
+uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
+{
+	return poll_device(p, ret, max);
+}
+
+/** Reading the TSC takes as long as an empty burst, and a poll in this thread has just done so. */
+static uint64_t tsc_of_poll(const struct cn_dpdk_port *p)
+{
+	return p->pump == NULL && p->polled_tsc != 0 ? p->polled_tsc : rte_rdtsc();
+}
+
+/** Receives from the port's own thread, or for a capture too. */
+static CN_NOINLINE uint32_t receive_indirectly(
+	struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
+{
+	uint32_t n = p->pump != NULL ? cn_pump_take(p->pump, ret, max) : cn_nic_poll(p, ret, max);
+	struct cn_tap *tap = n != 0 ? __atomic_load_n(&p->tap, __ATOMIC_RELAXED) : NULL;
+
+	if (tap != NULL) {
+		cn_tap_rx(tap, p, ret, n);
+	}
+	return n;
+}
+
+uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, bool *more)
+{
+	uint32_t want = CN_MIN(max, CN_DPDK_BURST);
+	uint32_t n;
+
+	if (p->pump_armed) {
+		p->pump_armed = false;
+		cn_pump_disarm(p->pump);
+	}
+	n = __atomic_load_n(&p->is_direct, __ATOMIC_RELAXED)
+		    ? poll_device(p, p->burst, want)
+		    : receive_indirectly(p, p->burst, want);
+	if (tsc_of_poll(p) >= p->tick_tsc) {
+		cn_nic_tick(p);
+	}
+	*more = n == want;
+	return n != 0 ? cn_nic_take(p, p->burst, n, ret) : 0;
 }
 
 /** Puts the device's descriptor into our own, so that its edge can be waited for. Where the wire is

@@ -79,8 +79,6 @@ bool cn_nic_wait_arm(struct cn_dpdk_port *p);
 /** Disarms it after a sleep. @role data, or the port's own thread */
 void cn_nic_wait_end(struct cn_dpdk_port *p);
 
-/* nic_rx.c */
-
 /**
  * Receives a burst, and answers what a host has to.
  *
@@ -93,6 +91,12 @@ void cn_nic_wait_end(struct cn_dpdk_port *p);
  * @role data
  */
 uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, bool *more);
+
+/* nic_rx.c */
+
+/** Takes the packets m[n] for cn_nic_rx(). @return how many frames are in ret[n]. @role data */
+uint32_t cn_nic_take(
+	struct cn_dpdk_port *p, struct rte_mbuf *const *m, uint32_t n, struct cn_frame **ret);
 
 /* nic_stats.c */
 

@@ -5,10 +5,8 @@
  */
 #include "dataplane/transport/dpdk/nic.h"
 
-#include "dataplane/transport/dpdk/pump.h"
 #include "rings/base/assert.h"
 
-#include <rte_cycles.h>
 #include <string.h>
 
 static __attribute__((cold, noinline)) void drop(
@@ -254,47 +252,17 @@ static struct cn_frame *take(struct cn_dpdk_port *p, struct rte_mbuf *m)
 	return NULL;
 }
 
-/** Reading the TSC takes as long as an empty burst, and a poll in this thread has just done so. */
-static uint64_t tsc_of_poll(const struct cn_dpdk_port *p)
+uint32_t cn_nic_take(
+	struct cn_dpdk_port *p, struct rte_mbuf *const *m, uint32_t n, struct cn_frame **ret)
 {
-	return p->pump == NULL && p->polled_tsc != 0 ? p->polled_tsc : rte_rdtsc();
-}
+	uint32_t kept = 0;
 
-/** Receives from the port's own thread, or for a capture too. */
-static uint32_t receive_indirectly(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
-{
-	uint32_t n = p->pump != NULL ? cn_pump_take(p->pump, ret, max) : cn_nic_poll(p, ret, max);
-	struct cn_tap *tap = n != 0 ? __atomic_load_n(&p->tap, __ATOMIC_RELAXED) : NULL;
-
-	if (tap != NULL) {
-		cn_tap_rx(tap, p, ret, n);
-	}
-	return n;
-}
-
-uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, bool *more)
-{
-	struct rte_mbuf *burst[CN_DPDK_BURST];
-	uint32_t want = CN_MIN(max, CN_DPDK_BURST);
-	uint32_t n = 0;
-	uint32_t k;
-
-	if (p->pump_armed) {
-		p->pump_armed = false;
-		cn_pump_disarm(p->pump);
-	}
-	k = __atomic_load_n(&p->is_direct, __ATOMIC_RELAXED) ? cn_nic_poll(p, burst, want)
-							     : receive_indirectly(p, burst, want);
-	if (tsc_of_poll(p) >= p->tick_tsc) {
-		cn_nic_tick(p);
-	}
-	p->stats.rx_packets += k;
-	for (uint32_t i = 0; i < k; i++) {
-		struct cn_frame *f = take(p, burst[i]);
+	p->stats.rx_packets += n;
+	for (uint32_t i = 0; i < n; i++) {
+		struct cn_frame *f = take(p, m[i]);
 		if (f != NULL) {
-			ret[n++] = f;
+			ret[kept++] = f;
 		}
 	}
-	*more = k == want;
-	return n;
+	return kept;
 }

@@ -2,7 +2,7 @@
 /*
  * The poll thread of a port that does not own the ring: it moves packets between its device and two
  * single-producer rings, and knows nothing of what is in them. The owner, the poll core, does
- * everything else for the port: headers, host, timers. Used by trunk.c; nic_rx.c and nic_tx.c call
+ * everything else for the port: headers, host, timers. Used by trunk.c; nic.c and nic_tx.c call
  * it where they would call the device.
  */
 #ifndef CN_PUMP_H

@@ -86,7 +86,7 @@ void cn_trunk_links(struct cn_transport *t, enum cn_links what)
 
 /* Sending. */
 
-static bool has_room(struct cn_dpdk_port *p, const struct cn_tx *tx)
+static CN_NOINLINE bool has_room(struct cn_dpdk_port *p, const struct cn_tx *tx)
 {
 	uint32_t n_to = tx->to == CN_TO_ALL && !p->is_group ? p->n_peers : 1;
 	/* More than the whole queue is sent as far as it goes; the rest is lost, as on a wire. */
@@ -123,11 +123,6 @@ static CN_NOINLINE uint32_t choose_links(struct cn_transport *t, const struct cn
 	return room ? mask : 0;
 }
 
-uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx)
-{
-	return is_single(t) ? has_room(&t->port[0], tx) : choose_links(t, tx);
-}
-
 static void send_to(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_frame *f,
 	struct cn_dpdk_peer *peer, struct cn_netsum *sum, bool *known)
 {
@@ -148,8 +143,8 @@ static bool is_receiver(
 	return peer->node != t->conf.me && !(peer->outside && tx->ring);
 }
 
-static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, const struct cn_tx *tx,
-	struct cn_netsum *sum, bool *known)
+static CN_ALWAYS_INLINE void send_all(struct cn_transport *t, struct cn_dpdk_port *p,
+	const struct cn_tx *tx, struct cn_netsum *sum, bool *known)
 {
 	struct cn_frame *f = tx->frame;
 
@@ -177,7 +172,7 @@ static uint32_t find_peer(const struct cn_dpdk_port *p, uint32_t node)
 	return i;
 }
 
-static void send_on(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask)
+static CN_ALWAYS_INLINE void send_on(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask)
 {
 	uint32_t to = tx->to != CN_TO_ALL ? find_peer(&t->port[0], tx->to) : 0;
 	struct cn_netsum sum;
@@ -203,7 +198,7 @@ static void send_on(struct cn_transport *t, const struct cn_tx *tx, uint32_t mas
 }
 
 /** Keeps a token, should nothing be heard after it. */
-static void remember(struct cn_transport *t, const struct cn_tx *tx)
+static CN_NOINLINE void remember(struct cn_transport *t, const struct cn_tx *tx)
 {
 	struct cn_trunk *k = &t->trunk;
 	uint32_t len = tx->frame->total;
@@ -220,17 +215,24 @@ static void remember(struct cn_transport *t, const struct cn_tx *tx)
 	cn_linkset_token(&k->links, to, cn_nic_clock(&t->port[0]));
 }
 
-void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask)
+bool cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx)
 {
+	const uint32_t mask = is_single(t) ? t->port[0].n_txq == 0 || has_room(&t->port[0], tx)
+					   : choose_links(t, tx);
+
+	if (mask == 0) {
+		return false;
+	}
 	send_on(t, tx, mask);
 	if (is_single(t) || cn_vital_is_outside_ring(tx->frame)) {
-		return;
+		return true;
 	}
 	tx->frame->flags |= CN_FRAME_WIRED;
 	/* A copy must not give the link that lost the token more time. */
 	if (tx->to != CN_TO_ALL && !is_last_token(t, tx)) {
 		remember(t, tx);
 	}
+	return true;
 }
 
 static bool is_alike(const struct cn_tx *a, const struct cn_tx *b)
@@ -355,15 +357,6 @@ uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b)
 	return sent;
 }
 
-void cn_trunk_flush(struct cn_transport *t)
-{
-	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
-		if (t->port[i].n_txq != 0) {
-			(void)cn_nic_tx_flush(&t->port[i]); /* the rest goes with the next call */
-		}
-	}
-}
-
 /* By time. */
 
 void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n)
@@ -445,7 +438,7 @@ static CN_NOINLINE void check_links(struct cn_transport *t)
 
 void cn_trunk_look(struct cn_transport *t)
 {
-	if (!is_single(t) && rte_rdtsc() >= t->trunk.look_tsc) {
+	if (rte_rdtsc() >= t->trunk.look_tsc) {
 		check_links(t);
 	}
 }

@@ -7,7 +7,7 @@
 #ifndef CN_TRUNK_H
 #define CN_TRUNK_H
 
-#include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/nic.h"
 
 /**
  * Prepares the links and starts the ports' threads. All ports are open.
@@ -29,34 +29,36 @@ void cn_trunk_peers(struct cn_transport *t, const struct cn_peer *peers, uint32_
 void cn_trunk_links(struct cn_transport *t, enum cn_links what);
 
 /**
- * Links that a frame takes.
+ * Queues a frame on the links that it takes; on one without room it is lost.
  *
- * @param t  transport
- * @param tx frame
- * @return mask; 0: none has room for it now
+ * @return false: none has room for it now
  * @role data
  */
-CN_MUST_CHECK uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx);
-
-/** Queues a frame on the links of a mask; where there is no room it is lost. @role data */
-void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask);
+CN_MUST_CHECK bool cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx);
 
 /**
  * Queues the first frames of tx[n], n >= 2, that are for the same nodes and of one length, as those
  * of a long message are. Their receivers and the queue's room are looked up once.
  *
- * @return how many; 0: the first needs cn_trunk_mask() and cn_trunk_send()
+ * @return how many; 0: the first needs cn_trunk_send()
  * @role data
  */
 uint32_t cn_trunk_send_run(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 
 /** Gives what is queued to the devices. @role data */
-void cn_trunk_flush(struct cn_transport *t);
+static inline void cn_trunk_flush(struct cn_transport *t)
+{
+	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
+		if (t->port[i].n_txq != 0) {
+			(void)cn_nic_tx_flush(&t->port[i]); /* the rest goes with the next call */
+		}
+	}
+}
 
 /** Notes the frames f[n] that have come by one link. @role data */
 void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n);
 
-/** Does what is due. @role data */
+/** With two ports, does what is due. @role data */
 void cn_trunk_look(struct cn_transport *t);
 
 /** @return how soon cn_trunk_look() has something to do; CN_NEVER: nothing. @role data */

@@ -394,7 +394,7 @@ static CN_NOINLINE void review_sharing(struct cn_core *c)
 }
 
 /** Tells the ordering core of waiting messages: it sends them, or asks for the token. */
-static void kick(struct cn_core *c)
+static CN_ALWAYS_INLINE void kick(struct cn_core *c)
 {
 	if (c->conf.source->backlog(c->conf.source_env) != 0) {
 		cn_latency_queued(&c->probe, c->now);
@@ -406,7 +406,7 @@ static void kick(struct cn_core *c)
 
 /** Lets clients see what was delivered, and sends what is queued. Peers wait for only a few of
  * the wake-ups. @return frames sent */
-static uint32_t show_and_flush(struct cn_core *c)
+static CN_ALWAYS_INLINE uint32_t show_and_flush(struct cn_core *c)
 {
 	uint32_t sent = 0;
 

@@ -217,24 +217,27 @@ static bool pass_merge_wait(struct cn_core *c)
 	return true;
 }
 
+static CN_NOINLINE uint32_t run_timers(struct cn_core *c)
+{
+	bool has_changed;
+
+	cn_detector_on_time(c->detector, c->now);
+	take_limits(c);
+	cn_totem_stay(c->totem, cn_detector_stay(c->detector));
+	cn_totem_limit_hold(c->totem, cn_detector_hold_limit(c->detector));
+	cn_totem_relay(c->totem, cn_detector_tolerates_paths(c->detector));
+	has_changed = pass_merge_wait(c);
+	if (cn_detector_ping(c->detector)) {
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PING});
+	}
+	return has_changed;
+}
+
 /* A snapshot precedes each event, so that the control plane can say why the ring changes. */
-uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
+static CN_NOINLINE uint32_t pass_decisions(struct cn_core *c)
 {
 	uint32_t work = 0;
 
-	if (c->now >= cn_detector_deadline(c->detector) &&
-		!(more_waits && cn_detector_is_catching_up(c->detector, c->now))) {
-		cn_detector_on_time(c->detector, c->now);
-		take_limits(c);
-		cn_totem_stay(c->totem, cn_detector_stay(c->detector));
-		cn_totem_limit_hold(c->totem, cn_detector_hold_limit(c->detector));
-		cn_totem_relay(c->totem, cn_detector_tolerates_paths(c->detector));
-		work += pass_merge_wait(c);
-		if (cn_detector_ping(c->detector)) {
-			send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PING});
-		}
-	}
-	probe_stall(c);
 	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {
 		c->proposal_lent = true;
 		cn_detect_publish(c);
@@ -248,6 +251,18 @@ uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 		work += cn_totem_ring(c->totem) == NULL;
 	}
 	return work;
+}
+
+uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
+{
+	uint32_t work = 0;
+
+	if (c->now >= cn_detector_deadline(c->detector) &&
+		!(more_waits && cn_detector_is_catching_up(c->detector, c->now))) {
+		work = run_timers(c);
+	}
+	probe_stall(c);
+	return cn_detector_has_news(c->detector) ? work + pass_decisions(c) : work;
 }
 
 uint32_t cn_detect_heartbeats(struct cn_core *c)

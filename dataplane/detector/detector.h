@@ -241,6 +241,9 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret);
  * without a proposed node. The owner asks in the step of each installation. @role owner */
 bool cn_detector_ends_ring(const struct cn_detector *d);
 
+/** @return false if neither of the two calls above would return true. @role owner */
+bool cn_detector_has_news(const struct cn_detector *d);
+
 /**
  * @return true if a node's multicast heartbeats are overdue while its unicast packets come. Our
  *         interface may have left the group then, and can join again before the node is lost.

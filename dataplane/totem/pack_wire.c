@@ -85,7 +85,8 @@ size_t cn_pack_wire_encode(
 	cn_wr_u8(&w, fragmented);
 	cn_wr_u8(&w, continuation);
 	cn_wr_u16(&w, count);
-	cn_wr_copy(&w, lens, (size_t)2 * count);
+	cn_wr_u16(&w, lens[0]); /* so that a lone message costs no call of memcpy() */
+	cn_wr_copy(&w, lens + 1, (size_t)2 * (count - 1u));
 	return len;
 }
 

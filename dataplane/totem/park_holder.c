@@ -75,7 +75,7 @@ static uint32_t flow_room(const struct cn_totem *t)
 }
 
 /** Frames that may be numbered now. */
-static uint32_t room(const struct cn_totem *t)
+static CN_ALWAYS_INLINE uint32_t room(const struct cn_totem *t)
 {
 	const uint32_t window = t->congestion.window;
 
@@ -115,7 +115,7 @@ static bool is_window_due(const struct cn_totem *t, uint32_t unasked)
  * Is it time for a round? Early enough that neither the lease nor a window runs out. A hot ring's
  * holder asks even if the lease is fresh, because members make offers only soon after it has asked.
  */
-static bool is_round_due(const struct cn_totem *t, cn_ns now)
+static CN_ALWAYS_INLINE bool is_round_due(const struct cn_totem *t, cn_ns now)
 {
 	const struct cn_ring *r = t->ring;
 	const struct cn_park *p = &t->park;
@@ -251,7 +251,7 @@ static cn_ns next_hot_round(const struct cn_totem *t)
  * When a round has to begin although no frame leaves that could ask. The one after the last frame
  * finds out whether that was lost, or the notice that a SAFE frame is stable.
  */
-static cn_ns next_round(const struct cn_totem *t)
+static CN_ALWAYS_INLINE cn_ns next_round(const struct cn_totem *t)
 {
 	const struct cn_park *p = &t->park;
 	cn_ns at = p->asked_at + t->keepalive_ns;
@@ -273,8 +273,12 @@ static inline cn_ns run_rounds(struct cn_totem *t, bool stalled, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 
-	if (p->open.at == 0 && !stalled && now < next_round(t)) {
-		return next_round(t);
+	if (p->open.at == 0 && !stalled) {
+		const cn_ns at = next_round(t);
+
+		if (now < at) {
+			return at;
+		}
 	}
 	if (p->open.at == 0 ||
 		(stalled && !covers(t, CN_MAX(p->lease_from, p->last.at), p->marked_at))) {

@@ -173,3 +173,8 @@ bool cn_detector_ends_ring(const struct cn_detector *d)
 	 * That cannot wait for the timers, which a pause puts off, or for the control thread. */
 	return (replaced || d->lacks_proposed) && !d->left;
 }
+
+bool cn_detector_has_news(const struct cn_detector *d)
+{
+	return d->proposal_untaken || cn_detector_ends_ring(d);
+}

@@ -214,6 +214,24 @@ static void get_past(struct cn_rd *rd, struct cn_report_sections *s)
 	}
 }
 
+static void put_damage(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->damage.is_known);
+	put_number(w, s->damage.is_waiting);
+	put_number(w, s->damage.is_lost);
+	put_number(w, s->damage.n_repaired);
+	put_number(w, s->damage.offset);
+}
+
+static void get_damage(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->damage.is_known = get_number(rd) != 0;
+	s->damage.is_waiting = get_number(rd) != 0;
+	s->damage.is_lost = get_number(rd) != 0;
+	s->damage.n_repaired = get_number(rd);
+	s->damage.offset = get_number(rd);
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
@@ -224,6 +242,7 @@ static const struct section {
 	{CN_SECTION_FITNESS, put_fitness, get_fitness},
 	{CN_SECTION_SPANS, put_spans, get_spans},
 	{CN_SECTION_PAST, put_past, get_past},
+	{CN_SECTION_DAMAGE, put_damage, get_damage},
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},
 	{CN_SECTION_REFUSALS, put_refusals, get_refusals},

@@ -34,6 +34,7 @@ enum cn_report_section_type {
 	CN_SECTION_ACTIVITY = 9,
 	CN_SECTION_FITNESS = 10,
 	CN_SECTION_PAST = 11,
+	CN_SECTION_DAMAGE = 12,
 };
 
 enum cn_replica_time {
@@ -84,6 +85,15 @@ struct cn_refusal_report {
 	struct cn_refusal lines[CN_REFUSAL_LINES]; /**< the last; line n is at n % their number */
 };
 
+/** Of a program that repairs the blocks of its own state. */
+struct cn_damage_report {
+	bool is_known;
+	bool is_waiting;     /**< a block is damaged, and a replica that may have it is silent */
+	bool is_lost;        /**< no replica has that block */
+	uint64_t n_repaired; /**< since the program's start */
+	uint64_t offset;     /**< of that block [bytes] */
+};
+
 struct cn_report_sections {
 	struct cn_logic_report logic;
 	struct cn_spans_report spans;
@@ -92,6 +102,7 @@ struct cn_report_sections {
 	struct cn_refusal_report refusals;
 	struct cn_fitness_report fitness;
 	struct cn_past_report past;
+	struct cn_damage_report damage;
 };
 
 /** The reported doubts, and those that follow from the verdict on the replies. @role any */

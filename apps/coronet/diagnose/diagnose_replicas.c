@@ -31,6 +31,31 @@ static void check_copies(
 	}
 }
 
+static void check_damage(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r, struct cn_findings *f)
+{
+	struct cn_report_sections sections;
+	const struct cn_damage_report *damage = &sections.damage;
+
+	cn_replica_query_sections(s, r, &sections);
+	if (damage->is_lost || damage->is_waiting) {
+		cn_findings_add(f, "replica_damage",
+			"Replica %u of group \"%s\" on node %u has a damaged block at byte %llu, "
+			"%s",
+			r->id, g->name, r->node, (unsigned long long)damage->offset,
+			damage->is_lost
+				? "and no replica has a sound copy. Write all of it again."
+				: "which waits for a sound copy. Start or upgrade the other "
+				  "replicas.");
+	}
+	if (damage->n_repaired != 0) {
+		cn_findings_add(f, "replica_repairs",
+			"Replica %u of group \"%s\" on node %u has repaired damaged blocks: %llu. "
+			"Check its medium; this finding ends when the replica is restarted.",
+			r->id, g->name, r->node, (unsigned long long)damage->n_repaired);
+	}
+}
+
 static void check_replica(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r, struct cn_findings *f)
 {
@@ -61,6 +86,7 @@ void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
 		}
 		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
 			check_replica(s, &g, r, f);
+			check_damage(s, &g, r, f);
 		}
 		if (g.rollbacks != 0) {
 			cn_findings_add(f, "rollback",

@@ -43,9 +43,11 @@ static const struct family of_group[N_OF_GROUP] = {
 
 /** Those from DISK on exist for durable replicas only. */
 enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS };
+/** These exist for replicas that repair their own state only. */
+enum { REPAIRED = DIFFERS + 1, LOST };
 /** These exist for replicas with a service only. */
 enum {
-	BEGUN = DIFFERS + 1,
+	BEGUN = LOST + 1,
 	SESSIONS,
 	TIMERS,
 	UNREAD,
@@ -70,6 +72,10 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[WARNING] = {"replica_warning", "1 if coronet diagnose has a warning of the replica."},
 	[DIFFERS] = {"replica_differs",
 		"1 if the replica's state differed at a check, or its replies do."},
+	[REPAIRED] = {"replica_repaired_blocks_total",
+		"Damaged blocks that the replica has got from others."},
+	[LOST] = {"replica_lost_block_offset_bytes",
+		"Place of a damaged block of which no replica has a sound copy."},
 	[BEGUN] = {"replica_sessions_begun", "1 once sessions and timers have begun."},
 	[SESSIONS] = {"replica_sessions", "Sessions of the group."},
 	[TIMERS] = {"replica_timers", "Pending timers of the group."},
@@ -111,11 +117,23 @@ static uint64_t expiry_s(const struct cn_status *s, const struct cn_status_repli
 	return sections.fitness.valid_until_s;
 }
 
+static struct cn_damage_report damage_of(
+	const struct cn_status *s, const struct cn_status_replica *r)
+{
+	struct cn_report_sections sections;
+
+	cn_replica_query_sections(s, r, &sections);
+	return sections.damage;
+}
+
 static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r, unsigned family, FILE *out)
 {
 	const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
 	const struct cn_logic_report logic = cn_replica_query_logic(s, r);
+	const struct cn_damage_report damage = family == REPAIRED || family == LOST
+						       ? damage_of(s, r)
+						       : (struct cn_damage_report){0};
 	const double values[N_OF_REPLICA] = {[STATE] = 1,
 		[INDEX] = (double)r->index,
 		[LAG] = (double)cn_replica_query_lag(s, g, r),
@@ -125,6 +143,8 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		[SKEW] = (double)health->skew_ns / (double)CN_SEC(1),
 		[WARNING] = cn_replica_query_warning(s, r) != CN_WARNING_NONE,
 		[DIFFERS] = cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS,
+		[REPAIRED] = (double)damage.n_repaired,
+		[LOST] = (double)damage.offset,
 		[BEGUN] = health->service.state == CN_SERVICE_BEGUN,
 		[SESSIONS] = health->service.sessions,
 		[TIMERS] = health->service.timers,
@@ -141,6 +161,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 
 	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0) ||
 		(family >= SYNC && health->is_known == 0) ||
+		(family == REPAIRED && !damage.is_known) || (family == LOST && !damage.is_lost) ||
 		(family >= BEGUN && health->service.state == CN_SERVICE_OFF) ||
 		(family == EXPIRY && values[EXPIRY] == 0)) {
 		return;

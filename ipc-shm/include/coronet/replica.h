@@ -101,6 +101,24 @@ cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
  */
 cs_error_t coronet_replica_retain(coronet_group_t group, uint64_t len);
 
+/** What stands in the way of a block's repair. */
+enum coronet_damage {
+	CORONET_DAMAGE_NONE = 0,    /**< no block is known to be damaged */
+	CORONET_DAMAGE_WAITING = 1, /**< a replica that may have it does not answer */
+	CORONET_DAMAGE_LOST = 2     /**< no replica has it */
+};
+
+/**
+ * For a program that verifies and repairs the blocks of its own state: tells `coronet diagnose` and
+ * the metrics about that, until the next call.
+ *
+ * @param n_repaired blocks since the program's start
+ * @param offset     of a block that is still damaged [bytes]
+ * @return CS_OK; CS_ERR_INVALID_PARAM: no such `damage`; CS_ERR_BAD_OPERATION: no `own_state`
+ */
+cs_error_t coronet_replica_damage(
+	coronet_group_t group, uint64_t n_repaired, enum coronet_damage damage, uint64_t offset);
+
 /**
  * Within apply(): sends a reply to any session. Every replica must make the same calls, since each
  * keeps the reply until the client has read it. A session gets its replies once and in order.

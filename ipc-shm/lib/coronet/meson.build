@@ -36,7 +36,7 @@ libcoronet = shared_library('coronet',
   'replica_reader.c',
   'replica_replay.c',
   dependencies: [dep_ipc_client, dep_corosync_common, dep_libssl, dep_replica, dep_service],
-  version: '1.4.0',
+  version: '1.5.0',
   # The thread of a look-up can outlast its client, so dlclose() must leave the code in place.
   kwargs: client_kwargs + {'link_args': client_kwargs['link_args'] + ['-Wl,-z,nodelete']})
 dep_libcoronet = declare_dependency(link_with: libcoronet,

@@ -257,6 +257,26 @@ CN_PUBLIC cs_error_t coronet_replica_retain(coronet_group_t group, uint64_t len)
 	return CS_OK;
 }
 
+CN_PUBLIC cs_error_t coronet_replica_damage(
+	coronet_group_t group, uint64_t n_repaired, enum coronet_damage damage, uint64_t offset)
+{
+	struct cn_replica_base *r;
+	const cs_error_t err = find(group, &r);
+
+	if (err != CS_OK || !r->config.own_state) {
+		return err != CS_OK ? err : CS_ERR_BAD_OPERATION;
+	}
+	if ((unsigned)damage > CORONET_DAMAGE_LOST) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	r->damage = (struct cn_damage_report){.is_known = true,
+		.is_waiting = damage == CORONET_DAMAGE_WAITING,
+		.is_lost = damage == CORONET_DAMAGE_LOST,
+		.n_repaired = n_repaired,
+		.offset = damage != CORONET_DAMAGE_NONE ? offset : 0};
+	return CS_OK;
+}
+
 /* Sessions and timers. */
 
 _Thread_local struct cn_sessions *cn_replay_sessions;
@@ -381,6 +401,7 @@ static void report(struct cn_replica_base *r, cn_ns now)
 	if (durable) {
 		cn_replica_durable_report_meter(r, &out.sections);
 	}
+	out.sections.damage = r->damage;
 	cn_replica_explain(r, &s, out.why, sizeof out.why);
 	if (r->config.service) {
 		out.sections.refusals = *cn_replica_durable_refusals(r);

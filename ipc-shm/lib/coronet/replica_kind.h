@@ -34,6 +34,7 @@ struct cn_replica_base {
 	struct cn_linger linger;
 	cn_ns described_at; /**< when its status was last compared with its report */
 	bool is_unreported; /**< it has run since, so it compares again before it sleeps */
+	struct cn_damage_report damage; /**< of coronet_replica_damage() */
 };
 
 /** The operations of a kind. Only event(), tick(), detach() and destroy() run callbacks. */

@@ -26,7 +26,11 @@ static void largest_values__fit_and_come_back(void **state)
 
 	(void)state;
 	memset(sent.times, 0xff, sizeof sent.times);
+	sent.damage = (struct cn_damage_report){true, false, true, UINT64_MAX, UINT64_MAX - 1};
 	cn_report_sections_decode(buf, cn_report_sections_encode(&sent, buf), &got);
+	assert_true(got.damage.is_known && !got.damage.is_waiting && got.damage.is_lost);
+	assert_int_equal(got.damage.n_repaired, UINT64_MAX);
+	assert_int_equal(got.damage.offset, UINT64_MAX - 1);
 	assert_memory_equal(got.times, sent.times, sizeof got.times);
 }
 

@@ -23,7 +23,10 @@ from testbed import Setup, Testbed, split_batches
 JOBS = {"4 KiB random, each synced": "--rw=randwrite --bs=4k --fsync=1",
         "1 MiB sequential, each synced": "--rw=write --bs=1m --fsync=1",
         "1 MiB sequential, 4 in flight, synced at the end":
-            "--rw=write --bs=1m --iodepth=4 --end_fsync=1"}
+            "--rw=write --bs=1m --iodepth=4 --end_fsync=1",
+        "4 KiB random, 32 in flight": "--rw=randwrite --bs=4k --iodepth=32",
+        "4 KiB random reads, 32 in flight": "--rw=randread --bs=4k --iodepth=32",
+        "1 MiB sequential reads, 4 in flight": "--rw=read --bs=1m --iodepth=4"}
 BLOCK = 4096
 # The block store's load leaves so many of its mebibytes alone.
 RESERVED_MIB = 4
@@ -35,7 +38,7 @@ def fio(uri: str, job: str) -> Figures:
     out = subprocess.run(["fio", "--name=disk", "--ioengine=nbd", f"--uri={uri}",
                           "--output-format=json", *job.split()],
                          stdout=subprocess.PIPE, text=True, check=True).stdout
-    result = json.loads(out[out.index("{"):])["jobs"][0]["write"]
+    result = json.loads(out[out.index("{"):])["jobs"][0]["read" if "read" in job else "write"]
     return {"[1/s]": result["iops"]} if "4k" in job else {"[MB/s]": result["bw_bytes"] / 1e6}
 
 

@@ -20,14 +20,6 @@
 /** @return the causes that the replica does not know of; empty if there is none */
 static const char *own_cause(void)
 {
-	if (cn_copy.origin == CN_VOLUME_OUTDATED) {
-		return " The volume is older than `index`, and the log or another node has to "
-		       "bring "
-		       "it up to date.";
-	}
-	if (cn_copy.origin == CN_VOLUME_SUSPECT) {
-		return " The volume may be an old copy, which the next commit will show.";
-	}
 	if (cn_nbd_server.is_ready && cn_copy.applied.state.size == 0) {
 		return " No write can be fenced until a majority of the voters agrees on the "
 		       "disk's "

@@ -4,9 +4,11 @@
 
 #include "apps/disk/condition.h"
 #include "apps/disk/server.h"
+#include "apps/disk/upkeep.h"
 
 #include <endian.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +26,8 @@
 #define HANDSHAKE_MS 200u
 /** A client that waits so long to be admitted has the cause logged [ms]. */
 #define WAIT_REPORT_MS 5000u
+/** A read asks so often for a block while some node does not answer. */
+#define REPAIR_PAUSE_NS 100000000u
 
 struct request {
 	struct cn_connection *client;
@@ -48,15 +52,22 @@ static bool still_waits(struct cn_connection *client)
 }
 
 /** @return false if the request is to be given up */
-static bool await_poll(const struct request *request)
+static bool may_wait(const struct request *request)
 {
-	pthread_cond_wait(&cn_nbd_server.polled, &cn_nbd_server.lock);
 	if (request->is_optional || (request->is_handshake && cn_nbd_server.is_barred)) {
 		return cn_disk_now_ms() - request->progress_ms < HANDSHAKE_MS;
 	}
 	return cn_disk_now_ms() - request->progress_ms <
 		       (cn_nbd_server.is_ready ? STALL_READY_MS : STALL_UNREADY_MS) ||
 	       still_waits(request->client);
+}
+
+/** @param submission NULL: the next poll ends the wait. @return as may_wait() */
+static bool await_poll(const struct request *request, const struct cn_submission *submission)
+{
+	(void)cn_nbd_server_sleep((struct cn_wait){.submission = submission});
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	return may_wait(request);
 }
 
 static int refuse_superseded(void)
@@ -135,7 +146,7 @@ static int submit(
 			submission->left_len = end - record.offset - record.len;
 			return 0;
 		}
-	} while (await_poll(request));
+	} while (await_poll(request, NULL));
 	return -ESHUTDOWN;
 }
 
@@ -147,7 +158,7 @@ static int await_verdict(
 
 	while (rc == 0) {
 		if (submission->number != 0) {
-			rc = await_poll(request) ? 0 : -ESHUTDOWN;
+			rc = await_poll(request, submission) ? 0 : -ESHUTDOWN;
 		} else if (submission->verdict == CN_RECORD_FENCED) {
 			rc = still_waits(request->client) ? submit(request, record, submission)
 							  : -ESHUTDOWN;
@@ -179,7 +190,6 @@ static int fence(struct request *request, struct cn_record record, uint64_t *ret
 	rc = submit(request, record, &submission);
 	rc = rc != 0 ? rc : await_verdict(request, record, &submission);
 	request->client->is_fencing = false;
-	pthread_cond_broadcast(&cn_nbd_server.polled);
 	*ret = rc == 0 ? submission.index : 0;
 	return rc;
 }
@@ -234,7 +244,7 @@ static int admit(struct request *request, bool writes)
 		if (!cn_nbd_server.is_admitted || client->is_fencing ||
 			has_earlier_writes(client) || (takes && is_taking)) {
 			report_wait(request);
-			rc = await_poll(request) ? 0 : -ESHUTDOWN;
+			rc = await_poll(request, NULL) ? 0 : -ESHUTDOWN;
 		} else if (fences && client->opened == 0) {
 			rc = fence(request, only_fences, &client->opened);
 		} else if (takes) {
@@ -252,27 +262,24 @@ static int admit(struct request *request, bool writes)
 	return rc;
 }
 
-static uint64_t count_setbacks(void)
-{
-	return cn_nbd_server.n_failed_reads + cn_copy.n_restores;
-}
-
-/** Waits until the volume has every write that has returned on any node. */
+/**
+ * Waits until the volume has every write that has returned on any node. All reads that are open
+ * share one barrier. It returns without the lock, for which they would all contend when they wake.
+ */
 static int await_fresh_volume(const struct request *request)
 {
-	uint64_t number;
+	const struct cn_wait wait = {.read = cn_nbd_server_barrier()};
+	bool goes_on = true;
 
-	while (coronet_replica_read(cn_nbd_server.group, &number) != CS_OK) {
-		if (!await_poll(request)) {
-			return -ESHUTDOWN;
+	while (goes_on) {
+		if (cn_nbd_server_sleep(wait)) {
+			return 0;
 		}
+		pthread_mutex_lock(&cn_nbd_server.lock);
+		goes_on = may_wait(request);
 	}
-	while (cn_nbd_server.last_read < number) {
-		if (!await_poll(request)) {
-			return -ESHUTDOWN;
-		}
-	}
-	return 0;
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return -ESHUTDOWN;
 }
 
 static int freeze(struct request *request)
@@ -281,10 +288,13 @@ static int freeze(struct request *request)
 	int rc;
 
 	do {
-		rc = admit(request, false);
-		n_setbacks = count_setbacks();
-		rc = rc != 0 ? rc : await_fresh_volume(request);
-	} while (rc == 0 && count_setbacks() != n_setbacks);
+		if ((rc = admit(request, false)) != 0) {
+			return rc;
+		}
+		n_setbacks = cn_nbd_server_count_setbacks();
+		rc = await_fresh_volume(request);
+		pthread_mutex_lock(&cn_nbd_server.lock);
+	} while (rc == 0 && cn_nbd_server_count_setbacks() != n_setbacks);
 	return rc != 0 ? rc : cn_freeze_begin(&request->client->frozen, cn_copy_size());
 }
 
@@ -345,8 +355,8 @@ static struct cn_record take_piece(struct cn_record *range)
 	struct cn_record piece = *range;
 
 	if (piece.data != NULL && piece.len > CN_NBD_DATA_MAX) {
-		/* A page that is cut in two would have to be read, and may be unreadable. */
-		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_VOLUME_BLOCK_LEN;
+		/* A block that is cut in two would have to be read, and may be damaged. */
+		piece.len = CN_NBD_DATA_MAX - piece.offset % CN_BLOCK_LEN;
 	}
 	skip_bytes(range, piece.len);
 	return piece;
@@ -404,121 +414,105 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 	TAILQ_REMOVE(&cn_open_writes.list, &request.write, link);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	free(request.write.is_overwritten);
-	/* The reply waits for this node's medium, so that a client cannot run far ahead of it. */
-	cn_volume_finish_erases(range.offset, range.len);
 	return rc;
 }
 
 /**
- * Handles a read error of the volume. A client that writes would pass the error on to its file
- * system, although other nodes have the data. So the node exits, and the client can fail over. A
- * read-only client gets the error, because a backup must not take a node down.
+ * Takes the lock, and waits until the volume is fresh. A frozen view needs no majority.
  *
- * @param error of cn_volume_read()
+ * @param ret_n_setbacks what is read next counts only while that number stays
  */
-static int fail_read(const struct cn_connection *client, int error)
-{
-	if (error == 0) {
-		cn_disk_exit(CN_EXIT_FAILED, "cannot read the volume: it is too short; remove it, "
-					     "and the other nodes fill it again");
-	}
-	errno = error;
-	cn_disk_require(client->is_read_only, "read the volume");
-	return -EIO;
-}
-
-/** Takes the lock, and calls inspect() without it on a fresh volume; again after a restore. */
-static int inspect_fresh(struct cn_connection *client,
-	bool (*inspect)(void *buf, size_t len, uint64_t offset), void *buf, size_t len,
-	uint64_t offset)
+static int begin_reading(
+	struct cn_connection *client, size_t len, uint64_t offset, uint64_t *ret_n_setbacks)
 {
 	struct request request = {.client = client, .progress_ms = cn_disk_now_ms()};
-	uint64_t n_setbacks;
-	bool is_whole;
-	int error;
+	bool is_tracked;
 	int rc;
 
+	*ret_n_setbacks = cn_nbd_server_count_setbacks();
+	if (client->is_frozen) {
+		return 0;
+	}
 	pthread_mutex_lock(&cn_nbd_server.lock);
-	do {
-		rc = admit(&request, false);
-		n_setbacks = count_setbacks();
-		rc = rc != 0 ? rc : await_fresh_volume(&request);
-		if (client->id == 0 && cn_settings.exclusive && !client->is_read_only) {
+	if ((rc = admit(&request, false)) != 0) {
+		pthread_mutex_unlock(&cn_nbd_server.lock);
+		return rc;
+	}
+	is_tracked = client->id == 0 && cn_settings.exclusive && !client->is_read_only;
+	*ret_n_setbacks = cn_nbd_server_count_setbacks();
+	rc = await_fresh_volume(&request);
+	if (is_tracked) {
+		pthread_mutex_lock(&cn_nbd_server.lock);
+		if (client->id == 0) {
 			cn_staleness_note_read(&client->reads, client->size, offset, len);
 		}
 		pthread_mutex_unlock(&cn_nbd_server.lock);
-		is_whole = rc != 0 || inspect(buf, len, offset);
-		error = errno;
-		pthread_mutex_lock(&cn_nbd_server.lock);
-	} while (rc == 0 && count_setbacks() != n_setbacks);
-	pthread_mutex_unlock(&cn_nbd_server.lock);
-	return is_whole ? rc : fail_read(client, error);
+	}
+	return rc;
 }
 
-/** Completes what was just read from the volume. It needs no majority. */
-static int overlay_frozen(struct cn_connection *client, void *buf, size_t len, uint64_t offset)
+/** Has a damaged block repaired. @return 0: read it again */
+static int await_repair(const struct cn_reading *how, uint64_t offset)
 {
-	bool is_intact;
+	const enum cn_repair_outcome outcome =
+		how->is_beyond_repair ? CN_REPAIR_LOST : cn_upkeep_repair(offset / CN_BLOCK_LEN);
 
-	pthread_mutex_lock(&cn_nbd_server.lock);
-	is_intact = cn_freeze_overlay(&client->frozen, buf, len, offset);
-	pthread_mutex_unlock(&cn_nbd_server.lock);
-	return is_intact ? 0 : -EIO;
+	if (outcome == CN_REPAIR_LOST) {
+		nbdkit_error("%s: a read fails at byte %" PRIu64 ", since %s", cn_settings.dir,
+			offset,
+			how->is_beyond_repair
+				? "its snapshot lacks that block; take the backup again"
+				: "no node has a sound copy of that block");
+		return -EIO;
+	}
+	return nbdkit_nanosleep(0, outcome == CN_REPAIR_RETRY ? 0 : REPAIR_PAUSE_NS) == 0
+		       ? 0
+		       : -ESHUTDOWN;
 }
 
 int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, uint64_t offset)
 {
-	if (client->is_frozen) {
-		return cn_volume_read(buf, len, offset) ? overlay_frozen(client, buf, len, offset)
-							: -EIO;
+	struct cn_reading how = {.view = client->is_frozen ? &client->frozen : NULL};
+	uint64_t n_setbacks;
+	int rc = 0;
+
+	for (size_t done = 0, n; rc == 0 && done < len;) {
+		rc = begin_reading(client, len - done, offset + done, &n_setbacks);
+		n = rc == 0 ? cn_blocks_read(&how, (uint8_t *)buf + done, len - done, offset + done)
+			    : 0;
+		if (rc == 0 && cn_nbd_server_count_setbacks() == n_setbacks && (done += n) < len) {
+			rc = await_repair(&how, offset + done);
+		}
 	}
-	return inspect_fresh(client, cn_volume_read, buf, len, offset);
+	return rc;
 }
 
 /** Where the runs end: a hole, data, a hole, and so on. A run may be empty. */
 struct runs {
-	const struct cn_frozen *frozen; /**< or NULL */
 	size_t n, cap;
 	uint64_t ends[RUNS_MAX];
 };
 
-static uint64_t end_of_run(const struct runs *runs, uint64_t at, uint64_t end)
+static void find_runs(struct runs *runs, const struct cn_frozen *view, uint64_t at, uint64_t end)
 {
-	/* Data that is trimmed meanwhile still gets a length, so that the answer has one. */
-	const uint64_t behind = (at | 511) + 1;
-
-	if (runs->frozen != NULL) {
-		return runs->n % 2 == 0 ? cn_freeze_next_data(runs->frozen, at, end)
-					: cn_freeze_next_hole(runs->frozen, behind, end);
-	}
-	return runs->n % 2 == 0 ? cn_volume_next_data(at, end) : cn_volume_next_hole(behind, end);
-}
-
-static bool find_runs(void *buf, size_t len, uint64_t offset)
-{
-	struct runs *runs = buf;
-	uint64_t at = offset;
-
-	for (runs->n = 0; runs->n < runs->cap && at < offset + len; runs->n++) {
-		at = end_of_run(runs, at, offset + len);
+	for (runs->n = 0; runs->n < runs->cap && at < end; runs->n++) {
+		at = runs->n % 2 == 0 ? cn_blocks_next_data(view, at, end)
+				      : cn_blocks_next_hole(view, at, end);
 		runs->ends[runs->n] = at;
 	}
-	return true;
 }
 
 int cn_connection_map(struct cn_connection *client, uint32_t len, uint64_t offset, bool only_first,
 	struct nbdkit_extents *extents)
 {
 	struct runs runs = {.cap = only_first ? 2 : RUNS_MAX};
+	uint64_t n_setbacks;
 	int rc;
 
-	if (client->is_frozen) {
-		runs.frozen = &client->frozen;
-		(void)find_runs(&runs, len, offset);
-		rc = overlay_frozen(client, NULL, 0, offset);
-	} else {
-		rc = inspect_fresh(client, find_runs, &runs, len, offset);
-	}
+	do {
+		rc = begin_reading(client, len, offset, &n_setbacks);
+		find_runs(&runs, client->is_frozen ? &client->frozen : NULL, offset, offset + len);
+	} while (rc == 0 && cn_nbd_server_count_setbacks() != n_setbacks);
 	for (size_t i = 0; i < runs.n && rc == 0; offset = runs.ends[i++]) {
 		const uint32_t type = i % 2 == 0 ? NBDKIT_EXTENT_HOLE | NBDKIT_EXTENT_ZERO : 0;
 

@@ -7,16 +7,16 @@
 #ifndef CN_DISK_COPY_H
 #define CN_DISK_COPY_H
 
-#include "apps/disk/volume.h"
+#include "apps/disk/blocks.h"
 
 #include <coronet/coronet.h>
 
 /** Only copy.c changes it. */
 extern struct cn_copy {
 	struct cn_checkpoint applied;
-	/** CN_VOLUME_CHECKPOINTED from the first record on, unless the volume is suspect. */
+	/** CN_VOLUME_CHECKPOINTED from the first record on. */
 	enum cn_volume_origin origin;
-	uint64_t n_restores;
+	_Atomic uint64_t n_restores;
 	uint64_t restored_at; /**< the index of the last snapshot that was restored; or 0 */
 	/** When the last client to take the disk exclusively had connected, at the latest. */
 	uint64_t exclusive_since;
@@ -33,25 +33,11 @@ void cn_copy_open(struct coronet_replica_config *config);
 /** Applies a record of the log. @return what has become of it @role owner */
 enum cn_record_verdict cn_copy_apply(const struct coronet_write *write);
 
-/**
- * Judges a suspect volume after a poll of the replica.
- *
- * @return true if it is outdated: the replica must start again, from index 0
- * @role owner
- */
-bool cn_copy_detect_outdated(const struct coronet_replica_status *status);
-
-/** @return the witnesses of the volume as it is now, for a checkpoint @role owner */
-struct cn_stored_witnesses cn_copy_witnesses(void);
+/** Begins a checkpoint, which cn_blocks_commit() ends. @return its index, or 0 @role owner */
+uint64_t cn_copy_seal(void);
 
 /** A restore is complete, with the records up to this index. @role owner */
 void cn_copy_restored(uint64_t index);
-
-/** True if the volume may lack writes, so that nobody may read it and no checkpoint is taken. */
-static inline bool cn_copy_is_in_doubt(void)
-{
-	return cn_copy.origin == CN_VOLUME_SUSPECT || cn_copy.origin == CN_VOLUME_OUTDATED;
-}
 
 /** The disk's size: the log's, or this node's own until the log has one [bytes]. */
 static inline uint64_t cn_copy_size(void)

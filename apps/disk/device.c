@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #define LABEL_MAGIC "CORONETV"
@@ -59,40 +58,20 @@ uint64_t cn_device_len(void)
 
 static void write_label(void)
 {
-	cn_disk_require(pwrite(device_fd, &label, sizeof label, 0) == sizeof label,
-		"write the device's label");
-}
-
-/** Rewrites a constant part, so that it needs no lock. The whole sector goes to the device. */
-void cn_device_sync_label(void)
-{
-	char magic[] = LABEL_MAGIC;
-	const struct iovec part = {.iov_base = magic, .iov_len = sizeof label.magic};
-
-	cn_disk_require(pwritev2(device_fd, &part, 1, 0, RWF_DSYNC) == sizeof label.magic,
-		"sync the device's label");
+	cn_disk_write(device_fd, &label, sizeof label, 0, "write the device's label");
+	cn_disk_require(fdatasync(device_fd) == 0, "sync the device's label");
 }
 
 void cn_device_set_len(uint64_t len)
 {
 	label.len = htole64(len);
-	if (len == 0) {
-		memset(label.checkpoint, 0, sizeof label.checkpoint);
-	}
 	cn_disk_require(fdatasync(device_fd) == 0, "sync the volume");
 	write_label();
-	cn_device_sync_label();
 }
 
 struct cn_checkpoint cn_device_checkpoint(void)
 {
 	return cn_record_decode_checkpoint(label.checkpoint);
-}
-
-void cn_device_write_checkpoint(const struct cn_checkpoint *checkpoint)
-{
-	cn_record_encode_checkpoint(checkpoint, label.checkpoint);
-	write_label();
 }
 
 static void require_blank_device(void)
@@ -125,7 +104,6 @@ void cn_device_renew_id(int dir_fd)
 		"write the file `device`");
 	label.id = ids[0];
 	write_label();
-	cn_device_sync_label();
 	cn_disk_require(ftruncate(id_fd, sizeof ids[0]) == 0 && fsync(id_fd) == 0,
 		"write the file `device`");
 	(void)close(id_fd);

@@ -2,8 +2,7 @@
 /*
  * A block device in the place of the file `volume`. A label at its start has the volume's length,
  * and a random number that the file `device` in the directory has too: device names can change at
- * a reboot, and the checkpoint must not vouch for another device. The label also has a checkpoint
- * of its own, which shows a device that was put back from a snapshot.
+ * a reboot, and the checkpoint must not vouch for another device.
  */
 #ifndef CN_DISK_DEVICE_H
 #define CN_DISK_DEVICE_H
@@ -35,16 +34,10 @@ uint64_t cn_device_len(void);
 /** Ends the node if the device cannot hold a volume of this length. @role owner */
 void cn_device_require(uint64_t len);
 
-/** Syncs the device, and then stores the length. 0 also clears the checkpoint. @role owner */
+/** Syncs the device, and then stores the length. @role owner */
 void cn_device_set_len(uint64_t len);
 
-/** @return the label's checkpoint, which says nothing beside a CN_INDEX_BARE @role owner */
+/** @return the label's checkpoint, which counts only beside a CN_INDEX_WITNESSED @role owner */
 struct cn_checkpoint cn_device_checkpoint(void);
-
-/** The device must be synced up to the checkpoint. @role owner */
-void cn_device_write_checkpoint(const struct cn_checkpoint *checkpoint);
-
-/** Makes the label survive a power failure, without waiting for the volume's data. @role any */
-void cn_device_sync_label(void);
 
 #endif

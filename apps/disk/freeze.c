@@ -1,37 +1,34 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frozen views of the volume; see freeze.h. */
+/* Frozen views of the disk; see freeze.h. */
 #include "apps/disk/freeze.h"
 
-#include "apps/disk/deferred.h"
-#include "apps/disk/volume.h"
+#include "apps/disk/journal.h"
+#include "apps/disk/reclaim.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define SAVED_LEN 65536u /**< of a block [bytes] */
+#define ENTRY_LEN sizeof(uint64_t)
 /** Free space below which a backup gives way to the log and to the clients' writes [bytes]. */
 #define FREEZE_RESERVE (128u << 20)
 
 static LIST_HEAD(, cn_frozen) views = LIST_HEAD_INITIALIZER(views);
-/** Guards the views, since deferred zeros are written without the server's lock. */
-static pthread_mutex_t views_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void lose_view(struct cn_frozen *view, const char *cause)
 {
-	if (view->saved == NULL) {
+	if (view->is_lost) {
 		return;
 	}
 	nbdkit_error("%s: a snapshot is lost, and its reads fail: %s; take the backup again",
 		cn_settings.dir, cause);
-	free(view->saved);
-	view->saved = NULL;
-	if (ftruncate(view->fd, 0) != 0) {
+	view->is_lost = true;
+	cn_reclaim_wake();
+	if (ftruncate(view->data_fd, 0) != 0 || ftruncate(view->entries_fd, 0) != 0) {
 		nbdkit_error("%s: a lost snapshot keeps its room until its client disconnects",
 			cn_settings.dir);
 	}
@@ -39,163 +36,168 @@ static void lose_view(struct cn_frozen *view, const char *cause)
 
 void cn_freeze_lose_all(void)
 {
-	pthread_mutex_lock(&views_lock);
 	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
 		lose_view(view, "this node is being filled by another");
 	}
-	pthread_mutex_unlock(&views_lock);
 }
 
-static bool is_saved(const struct cn_frozen *view, uint64_t block)
+/** @return false if the view is lost */
+static bool read_kept(struct cn_frozen *view, uint64_t *kept, uint64_t block, size_t n)
 {
-	return view->saved[block / CHAR_BIT] >> block % CHAR_BIT & 1;
-}
-
-static void mark_saved(struct cn_frozen *view, uint64_t block)
-{
-	view->saved[block / CHAR_BIT] |= (uint8_t)(1u << block % CHAR_BIT);
-}
-
-static bool needs(const struct cn_frozen *view, uint64_t block)
-{
-	return view->saved != NULL && block * SAVED_LEN < view->size && !is_saved(view, block);
-}
-
-/** @return how many bytes of a block the views still need */
-static size_t needed_len(uint64_t block)
-{
-	uint64_t end = block * SAVED_LEN;
-
-	pthread_mutex_lock(&views_lock);
-	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
-		end = needs(view, block) && view->size > end ? view->size : end;
+	if (!view->is_lost && pread(view->entries_fd, kept, n * ENTRY_LEN,
+				      (off_t)(block * ENTRY_LEN)) != (ssize_t)(n * ENTRY_LEN)) {
+		lose_view(view, "its table cannot be read");
 	}
-	pthread_mutex_unlock(&views_lock);
-	return cn_disk_min(SAVED_LEN, end - block * SAVED_LEN);
+	return !view->is_lost;
 }
 
-/** Stores a block in each view that needs it. @param data NULL: it cannot be read */
-static void store_block(uint64_t block, const void *data, size_t len)
+/** A damaged block is saved as it is. It then fails the backup's read, by its hash. */
+static void preserve_some(struct cn_frozen *view, uint64_t block, size_t n, bool saves)
 {
-	pthread_mutex_lock(&views_lock);
-	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
-		if (!needs(view, block)) {
-			continue;
-		}
-		mark_saved(view, block);
-		if (cn_volume_free_space() < FREEZE_RESERVE) {
-			lose_view(view, "the file system is nearly full");
-		} else if (data == NULL || pwrite(view->fd, data, len,
-						   (off_t)(block * SAVED_LEN)) != (ssize_t)len) {
-			lose_view(view, "a block cannot be saved");
-		}
+	uint64_t kept[CN_READ_BLOCKS_MAX];
+	uint8_t data[CN_BLOCK_LEN];
+	bool is_stored = true;
+
+	if (cn_volume_free_space() < FREEZE_RESERVE) {
+		lose_view(view, "the file system is nearly full");
 	}
-	pthread_mutex_unlock(&views_lock);
-}
-
-/**
- * The medium is read without views_lock, or a deferred erase would starve all writes. Whoever
- * changes the block meanwhile saves it first, so what is read here is then not stored. Nor does a
- * new view need it: the caller holds the server's lock, or has claimed the block's deferred step.
- */
-static void save_block(uint64_t block)
-{
-	uint8_t data[SAVED_LEN];
-	const uint64_t offset = block * SAVED_LEN;
-	const size_t len = needed_len(block);
-
-	if (len == 0) {
+	if (!read_kept(view, kept, block, n)) {
 		return;
 	}
-	if (cn_volume_next_data(offset, offset + len) == offset + len) {
-		store_block(block, "", 0);
-	} else if (cn_volume_read_stored(data, len, offset)) {
-		store_block(block, data, cn_disk_is_zero(data, len) ? 0 : len);
-	} else {
-		store_block(block, NULL, 0);
+	for (size_t i = 0; i < n && is_stored; i++) {
+		kept[i] = kept[i] ?: cn_table_get(block + i) ?: CN_BLOCK_UNFREED;
+		if (saves && (kept[i] & (CN_BLOCK_DATA | CN_BLOCK_SAVED)) == CN_BLOCK_DATA) {
+			kept[i] |= CN_BLOCK_SAVED;
+			is_stored = !cn_journal_read(data, block + i, CN_FROM_CACHE) ||
+				    pwrite(view->data_fd, data, sizeof data,
+					    (off_t)((block + i) * CN_BLOCK_LEN)) == sizeof data;
+		}
+	}
+	if (!is_stored || pwrite(view->entries_fd, kept, n * ENTRY_LEN,
+				  (off_t)(block * ENTRY_LEN)) != (ssize_t)(n * ENTRY_LEN)) {
+		lose_view(view, "a block cannot be saved");
 	}
 }
 
-static void save_blocks(uint64_t offset, uint64_t len)
+/** Zeros read as zeros after an erase too, so a view keeps nothing of them. */
+static void preserve(uint64_t first, uint64_t limit, bool saves)
 {
-	for (uint64_t block = offset / SAVED_LEN; block * SAVED_LEN < offset + len; block++) {
-		save_block(block);
+	for (struct cn_frozen *view = LIST_FIRST(&views); view; view = LIST_NEXT(view, link)) {
+		const uint64_t end = cn_disk_min(limit, cn_blocks_up_to(view->size));
+
+		for (uint64_t block = first, n; !view->is_lost; block += n) {
+			block = saves ? block : cn_table_find(block, end, CN_BLOCK_NONZERO);
+			if (block >= end) {
+				break;
+			}
+			n = cn_disk_part_len(block, end, CN_READ_BLOCKS_MAX);
+			preserve_some(view, block, n, saves);
+		}
 	}
 }
 
-/** Erases that are still deferred precede the view, so their blocks count as saved, with zeros. */
-static void add_view(struct cn_frozen *view)
+void cn_freeze_keep_entries(uint64_t block, uint64_t end)
 {
-	pthread_mutex_lock(&views_lock);
-	for (uint64_t at = 0; (at = cn_deferred_next(at, view->size)) < view->size;
-		at += SAVED_LEN) {
-		mark_saved(view, at / SAVED_LEN);
+	preserve(block, end, false);
+}
+
+void cn_freeze_save(uint64_t block, uint64_t end)
+{
+	preserve(block, end, true);
+}
+
+/** @return a sparse file without a name; or -1 */
+static int open_scratch(uint64_t len)
+{
+	char path[PATH_MAX + sizeof "/frozen.XXXXXX"];
+	int fd;
+
+	(void)snprintf(path, sizeof path, "%s/frozen.XXXXXX", cn_settings.dir);
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd >= 0 && (unlink(path) != 0 || ftruncate(fd, (off_t)len) != 0)) {
+		(void)close(fd);
+		return -1;
 	}
-	LIST_INSERT_HEAD(&views, view, link);
-	cn_volume_before_change(save_blocks);
-	pthread_mutex_unlock(&views_lock);
+	return fd;
 }
 
 int cn_freeze_begin(struct cn_frozen *view, uint64_t size)
 {
-	char path[PATH_MAX + sizeof "/frozen.XXXXXX"];
-	int error;
+	*view = (struct cn_frozen){.size = size, .data_fd = open_scratch(size)};
+	if (view->data_fd < 0 ||
+		(view->entries_fd = open_scratch(cn_blocks_up_to(size) * ENTRY_LEN)) < 0) {
+		const int error = errno;
 
-	(void)snprintf(path, sizeof path, "%s/frozen.XXXXXX", cn_settings.dir);
-	*view = (struct cn_frozen){.size = size, .fd = mkostemp(path, O_CLOEXEC)};
-	if (view->fd >= 0 && unlink(path) == 0 && ftruncate(view->fd, (off_t)size) == 0 &&
-		(view->saved = calloc(size / SAVED_LEN / CHAR_BIT + 1, 1)) != NULL) {
-		add_view(view);
-		return 0;
+		nbdkit_error("%s: cannot begin a snapshot: %s", cn_settings.dir, strerror(error));
+		(void)close(view->data_fd);
+		return -error;
 	}
-	error = errno;
-	nbdkit_error("%s: cannot begin a snapshot: %s", cn_settings.dir, strerror(error));
-	(void)close(view->fd);
-	return -error;
+	pthread_mutex_lock(&cn_table_lock);
+	LIST_INSERT_HEAD(&views, view, link);
+	/* The volume lacks the held blocks, and an erase would drop them. */
+	for (uint64_t i = 0, block; (block = cn_journal_block(i)) != CN_NO_BLOCK; i++) {
+		cn_freeze_save(block, block + 1);
+	}
+	pthread_mutex_unlock(&cn_table_lock);
+	return 0;
 }
 
 void cn_freeze_end(struct cn_frozen *view)
 {
-	pthread_mutex_lock(&views_lock);
+	pthread_mutex_lock(&cn_table_lock);
 	LIST_REMOVE(view, link);
-	cn_volume_before_change(LIST_EMPTY(&views) ? NULL : save_blocks);
-	pthread_mutex_unlock(&views_lock);
-	free(view->saved);
-	(void)close(view->fd);
+	cn_reclaim_wake();
+	pthread_mutex_unlock(&cn_table_lock);
+	(void)close(view->entries_fd);
+	(void)close(view->data_fd);
 }
 
-bool cn_freeze_overlay(struct cn_frozen *view, void *buf, size_t len, uint64_t offset)
+bool cn_freeze_is_needed(uint64_t block, uint64_t end)
 {
-	const uint64_t end = offset + len;
-	bool is_intact;
+	const struct cn_frozen *view = LIST_FIRST(&views);
 
-	/* The volume has shown zeros for a deferred erase, which may be later than the view. */
-	for (uint64_t at = offset - offset % SAVED_LEN; (at = cn_deferred_next(at, end)) < end;
-		at += SAVED_LEN) {
-		save_block(at / SAVED_LEN);
+	while (view != NULL && (view->is_lost || cn_freeze_next_change(view, block, end) == end)) {
+		view = LIST_NEXT(view, link);
 	}
-	pthread_mutex_lock(&views_lock);
-	for (size_t done = 0, n; done < len && view->saved != NULL; done += n) {
-		const uint64_t at = offset + done;
+	return view != NULL;
+}
 
-		n = cn_disk_min(len - done, SAVED_LEN - at % SAVED_LEN);
-		if (is_saved(view, at / SAVED_LEN) &&
-			pread(view->fd, (uint8_t *)buf + done, n, (off_t)at) != (ssize_t)n) {
-			lose_view(view, "a saved block cannot be read");
+bool cn_freeze_overlay(struct cn_frozen *view, uint64_t *entries, uint64_t block, size_t n)
+{
+	uint64_t kept[CN_READ_BLOCKS_MAX];
+	const bool is_intact = view != NULL && read_kept(view, kept, block, n);
+	bool has_replaced = false;
+
+	for (size_t i = 0; view != NULL && i < n; i++) {
+		if (!is_intact || kept[i] != 0) {
+			entries[i] = is_intact ? kept[i] : CN_BLOCK_UNKNOWN;
+			has_replaced = true;
 		}
 	}
-	is_intact = view->saved != NULL;
-	pthread_mutex_unlock(&views_lock);
-	return is_intact;
+	return has_replaced;
 }
 
-uint64_t cn_freeze_next_data(const struct cn_frozen *view, uint64_t offset, uint64_t end)
+bool cn_freeze_read(const struct cn_frozen *view, void *buf, uint64_t block)
 {
-	/* The volume comes first: what becomes a hole there has been saved before. */
-	return cn_disk_seek(view->fd, offset, SEEK_DATA, cn_volume_next_data(offset, end));
+	return pread(view->data_fd, buf, CN_BLOCK_LEN, (off_t)(block * CN_BLOCK_LEN)) ==
+	       CN_BLOCK_LEN;
 }
 
-uint64_t cn_freeze_next_hole(const struct cn_frozen *view, uint64_t offset, uint64_t end)
+uint64_t cn_freeze_next_change(const struct cn_frozen *view, uint64_t block, uint64_t end)
 {
-	return cn_disk_seek(view->fd, cn_volume_next_hole(offset, end), SEEK_HOLE, end);
+	if (view == NULL || view->is_lost) {
+		return view == NULL ? end : block;
+	}
+	return cn_disk_seek(view->entries_fd, block * ENTRY_LEN, SEEK_DATA, end * ENTRY_LEN) /
+	       ENTRY_LEN;
+}
+
+uint64_t cn_freeze_skip_changes(const struct cn_frozen *view, uint64_t block)
+{
+	if (view == NULL || view->is_lost) {
+		return view == NULL ? block : cn_blocks_up_to(view->size);
+	}
+	return cn_disk_seek(view->entries_fd, block * ENTRY_LEN, SEEK_HOLE,
+		       cn_blocks_up_to(view->size) * ENTRY_LEN) /
+	       ENTRY_LEN;
 }

@@ -3,78 +3,65 @@
 #include "apps/disk/index.h"
 
 #include <endian.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 
-/** Little-endian. A bare index has only `checkpoint`, or only the first word of that. */
+#define INDEX_MAGIC   UINT64_C(0x5454454e4f524f43) /**< "CORONETT" */
+#define WITNESSED_LEN 464
+
+/** Little-endian, and within one sector, so that it cannot tear. */
 struct stored_index {
-	uint8_t checkpoint[CN_CHECKPOINT_LEN];
-	uint64_t index; /**< the checkpoint's again, unless a bare one has overwritten that since */
-	uint64_t replay_end;
-	struct cn_stored_witnesses witnesses;
+	/**
+	 * The checkpoint of a volume without a table. With one, its sizes are UINT64_MAX, so that a
+	 * release that would ignore the table refuses the directory.
+	 */
+	struct cn_checkpoint bare;
+	uint64_t magic; /**< CN_INDEX_WITNESSED: the checkpoint's index again */
+	/** CN_INDEX_WITNESSED: its first word is not 0 if the volume was found outdated. */
+	struct cn_checkpoint checkpoint;
+	uint64_t root, built, last_written;
+	uint64_t hash; /**< of all before */
 };
-_Static_assert(sizeof(struct stored_index) == 464, "within one sector, so that it cannot tear");
 
 static int index_fd;
-static uint64_t stored_replay_end;
 
-struct cn_index cn_index_open(int dir_fd)
+struct cn_index cn_index_open(int fd)
 {
-	struct stored_index stored = {0};
-	struct cn_index found = {.form = CN_INDEX_BARE};
-	ssize_t len;
+	uint8_t bytes[WITNESSED_LEN] = {0};
+	const ssize_t len = pread(fd, bytes, sizeof bytes, 0);
+	struct stored_index stored;
 
-	index_fd = openat(dir_fd, "index", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	cn_disk_require(index_fd >= 0, "open the index");
-	cn_disk_drop_cache(index_fd, "sync the index");
-	len = pread(index_fd, &stored, sizeof stored, 0);
-	cn_disk_require(len >= 0, "open the index");
-	found.checkpoint = cn_record_decode_checkpoint(stored.checkpoint);
-	if (len == 0) {
-		found.form = CN_INDEX_EMPTY;
-	} else if (len == sizeof stored && le64toh(stored.index) == found.checkpoint.index) {
-		found.form = CN_INDEX_VERIFIABLE;
-		found.witnesses = stored.witnesses;
-		found.replay_end = stored_replay_end = le64toh(stored.replay_end);
+	index_fd = fd;
+	cn_disk_require(len >= 0, "read the index");
+	cn_record_copy_words(&stored, bytes, sizeof stored);
+	if (stored.magic != INDEX_MAGIC && stored.bare.state.size != UINT64_MAX) {
+		const bool is_witnessed = len == WITNESSED_LEN && stored.magic == stored.bare.index;
+
+		return (struct cn_index){.form = is_witnessed ? CN_INDEX_WITNESSED
+						 : len != 0   ? CN_INDEX_BARE
+							      : CN_INDEX_EMPTY,
+			.is_outdated = is_witnessed && stored.checkpoint.index != 0,
+			.checkpoint = stored.bare};
 	}
-	return found;
+	if (stored.hash != cn_disk_hash(bytes, offsetof(struct stored_index, hash), 0)) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"`index` is damaged; remove it, and the other nodes fill the volume again");
+	}
+	return (struct cn_index){CN_INDEX_TABLE, false, stored.checkpoint, stored.root,
+		stored.built, stored.last_written};
 }
 
-static void write_index(const void *data, size_t len, size_t offset)
+void cn_index_write(const struct cn_index *index)
 {
-	errno = ENOSPC; /* the cause of a short write */
-	cn_disk_require(
-		pwrite(index_fd, data, len, (off_t)offset) == (ssize_t)len, "write the index");
-}
+	struct stored_index stored = {{index->checkpoint.index, {.size = UINT64_MAX, UINT64_MAX}},
+		INDEX_MAGIC, index->checkpoint, index->root, index->built, index->last_written, 0};
 
-void cn_index_write(
-	const struct cn_checkpoint *checkpoint, const struct cn_stored_witnesses *witnesses)
-{
-	struct stored_index stored = {.index = htole64(checkpoint->index), .witnesses = *witnesses};
-
-	cn_record_encode_checkpoint(checkpoint, stored.checkpoint);
-	write_index(&stored, sizeof stored, 0);
-	stored_replay_end = 0;
-}
-
-void cn_index_sync(void)
-{
+	cn_record_copy_words(&stored, &stored, sizeof stored);
+	stored.hash = htole64(cn_disk_hash(&stored, offsetof(struct stored_index, hash), 0));
+	cn_disk_write(index_fd, &stored, sizeof stored, 0, "write the index");
 	cn_disk_require(fdatasync(index_fd) == 0, "sync the index");
 }
 
 void cn_index_clear(void)
 {
 	cn_disk_require(ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0, "write the index");
-}
-
-void cn_index_set_replay_end(uint64_t index)
-{
-	const uint64_t word = htole64(index);
-
-	if (index != stored_replay_end) {
-		write_index(&word, sizeof word, offsetof(struct stored_index, replay_end));
-		cn_index_sync();
-		stored_replay_end = index;
-	}
 }

@@ -1,49 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The file `index`: the checkpoint up to which the volume is synced, and the evidence by which a
- * start notices an older volume. docs/internals/disk.md has the layout. A call that cannot write
- * ends the node.
+ * The file `index`: the checkpoint up to which the volume is synced, and the root of the table
+ * there. docs/internals/disk.md has the layout. A call that cannot write ends the node.
  */
 #ifndef CN_DISK_INDEX_H
 #define CN_DISK_INDEX_H
 
+#include "apps/disk/record.h"
 #include "apps/disk/settings.h"
-#include "apps/disk/witness.h"
 
 enum cn_index_form {
 	CN_INDEX_EMPTY,
-	/** Only the checkpoint counts: its writer kept neither witnesses nor label up to date. */
-	CN_INDEX_BARE,
-	CN_INDEX_VERIFIABLE,
+	CN_INDEX_BARE,      /**< of a volume without a table; only the checkpoint counts */
+	CN_INDEX_WITNESSED, /**< likewise, but `is_outdated` and a device's label count too */
+	CN_INDEX_TABLE,
 };
 
-/** What a start has found in the file. */
 struct cn_index {
 	enum cn_index_form form;
+	bool is_outdated; /**< a volume without a table is known to lack writes */
 	struct cn_checkpoint checkpoint;
-	struct cn_stored_witnesses witnesses; /**< none unless it is verifiable */
-	uint64_t replay_end;                  /**< of cn_index_set_replay_end() */
+	uint64_t root;         /**< of cn_table_write() */
+	uint64_t built;        /**< the table has the blocks before this one; UINT64_MAX: all */
+	uint64_t last_written; /**< a block that an older copy of the volume probably lacks */
 };
 
-/** Opens or makes the file in this directory. @return its content @role owner */
-struct cn_index cn_index_open(int dir_fd);
+/** Reads the file, and ends the node if it is damaged. @return its content @role owner */
+struct cn_index cn_index_open(int fd);
 
-/** The volume, and a device's label, must be synced up to the checkpoint. @role owner */
-void cn_index_write(
-	const struct cn_checkpoint *checkpoint, const struct cn_stored_witnesses *witnesses);
-
-/** Makes the last checkpoint survive a power failure. @role any */
-void cn_index_sync(void);
+/** Stores a checkpoint with a table. All that it vouches for must be synced. @role owner */
+void cn_index_write(const struct cn_index *index);
 
 /** Empties and syncs the file, so that it vouches for no volume. @role any */
 void cn_index_clear(void);
-
-/**
- * Stores, until the next checkpoint, that the volume can have no record after this index.
- *
- * @param index 0: it can have any
- * @role owner
- */
-void cn_index_set_replay_end(uint64_t index);
 
 #endif

@@ -1,11 +1,12 @@
 # The replicated disk: a plugin for nbdkit, its unit, and its resource agent for Pacemaker.
 # apps/examples joins these files in this order, so their static names must differ.
-disk_sources = files('settings.h', 'record.h', 'witness.h', 'index.h', 'device.h', 'deferred.h',
-  'volume.h', 'lookahead.h', 'freeze.h', 'staleness.h', 'copy.h', 'census.h', 'server.h',
-  'condition.h', 'connection.h', 'privacy.h', 'privacy.c',
-  'settings.c', 'record.c', 'witness.c', 'index.c', 'device.c',
-  'deferred.c', 'volume.c', 'lookahead.c', 'freeze.c', 'staleness.c', 'copy.c', 'census.c',
-  'server.c', 'condition.c', 'connection.c', 'plugin.c')
+disk_store_sources = files('settings.h', 'record.h', 'index.h', 'device.h', 'volume.h', 'table.h',
+  'journal.h', 'freeze.h', 'reclaim.h', 'blocks.h', 'repair.h', 'migration.h', 'staleness.h',
+  'copy.h', 'privacy.h', 'privacy.c', 'settings.c', 'record.c', 'index.c', 'device.c', 'volume.c',
+  'table.c', 'journal.c', 'freeze.c', 'reclaim.c', 'blocks.c', 'repair.c', 'migration.c',
+  'staleness.c', 'copy.c')
+disk_sources = disk_store_sources + files('census.h', 'upkeep.h', 'server.h', 'condition.h',
+  'connection.h', 'census.c', 'upkeep.c', 'server.c', 'condition.c', 'connection.c', 'plugin.c')
 dep_nbdkit = dependency('nbdkit', required: false)
 if not dep_nbdkit.found()
   subdir_done()
@@ -15,7 +16,7 @@ disk_plugin_dir = get_option('prefix') / get_option('libdir') / 'nbdkit' / 'plug
 shared_module('nbdkit-coronet-plugin', disk_sources,
   name_prefix: '',
   include_directories: root_inc,
-  dependencies: [dep_libcoronet, dep_nbdkit, dep_threads],
+  dependencies: [dep_libcoronet, dep_nbdkit, dep_threads, dep_xxhash],
   install: true,
   install_dir: disk_plugin_dir,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')

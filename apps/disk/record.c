@@ -12,8 +12,7 @@
 _Static_assert(sizeof(struct cn_disk_state) == CN_DISK_STATE_LEN, "only words of 8 bytes");
 _Static_assert(sizeof(struct cn_checkpoint) == CN_CHECKPOINT_LEN, "only words of 8 bytes");
 
-/** Copies words between the host's byte order and the stored one, in either direction. */
-static void copy_words(void *to, const void *from, size_t len)
+void cn_record_copy_words(void *to, const void *from, size_t len)
 {
 	for (size_t at = 0; at < len; at += sizeof(uint64_t)) {
 		uint64_t word;
@@ -31,7 +30,7 @@ size_t cn_record_encode(const struct cn_record *record, void *ret)
 	const bool is_extent = record->kind == CN_RECORD_EXTENT;
 	const size_t header_len = is_extent ? EXTENT_HEADER_LEN : sizeof words;
 
-	copy_words(ret, is_extent ? &words[1] : words, header_len);
+	cn_record_copy_words(ret, is_extent ? &words[1] : words, header_len);
 	if (record->data == NULL) {
 		return header_len;
 	}
@@ -47,13 +46,13 @@ bool cn_record_decode(const void *bytes, size_t len, struct cn_record *ret)
 	if (len < header_len) {
 		return false;
 	}
-	copy_words(&words[1], bytes, header_len);
+	cn_record_copy_words(&words[1], bytes, header_len);
 	if (words[1] & TAGGED) {
 		header_len = sizeof words;
 		if (len < header_len) {
 			return false;
 		}
-		copy_words(words, bytes, header_len);
+		cn_record_copy_words(words, bytes, header_len);
 	}
 	if (words[0] - TAGGED >= CN_N_RECORD_KINDS ||
 		(len != header_len && len - header_len != words[2])) {
@@ -68,34 +67,29 @@ bool cn_record_decode(const void *bytes, size_t len, struct cn_record *ret)
 uint64_t cn_record_opened(const struct cn_record *record, uint64_t index)
 {
 	if (record->data != NULL && record->len == sizeof index) {
-		copy_words(&index, record->data, sizeof index);
+		cn_record_copy_words(&index, record->data, sizeof index);
 	}
 	return index;
 }
 
 void cn_record_encode_state(const struct cn_disk_state *state, void *ret)
 {
-	copy_words(ret, state, sizeof *state);
+	cn_record_copy_words(ret, state, sizeof *state);
 }
 
 struct cn_disk_state cn_record_decode_state(const void *bytes)
 {
 	struct cn_disk_state state;
 
-	copy_words(&state, bytes, sizeof state);
+	cn_record_copy_words(&state, bytes, sizeof state);
 	return state;
-}
-
-void cn_record_encode_checkpoint(const struct cn_checkpoint *checkpoint, void *ret)
-{
-	copy_words(ret, checkpoint, sizeof *checkpoint);
 }
 
 struct cn_checkpoint cn_record_decode_checkpoint(const void *bytes)
 {
 	struct cn_checkpoint checkpoint;
 
-	copy_words(&checkpoint, bytes, sizeof checkpoint);
+	cn_record_copy_words(&checkpoint, bytes, sizeof checkpoint);
 	return checkpoint;
 }
 
@@ -133,7 +127,7 @@ enum cn_record_verdict cn_record_judge(
 	if (record->kind == CN_RECORD_SIZE) {
 		return judge_size(state, record);
 	}
-	if (record->kind == CN_RECORD_STATE ||
+	if (record->kind >= CN_RECORD_STATE ||
 		(state->size != 0 && !cn_record_fits(record, state->size))) {
 		return CN_RECORD_INVALID;
 	}

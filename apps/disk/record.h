@@ -24,8 +24,9 @@ enum cn_record_kind {
 	CN_RECORD_ALLOCATE = 2, /**< the range becomes zeros, and keeps its space */
 	CN_RECORD_CONNECT = 3,  /**< a client has come: the fence */
 	CN_RECORD_CONNECT_EXCLUSIVE = 4,
-	CN_RECORD_SIZE = 5,  /**< the size goes from `offset` to `len`; at first from 0 */
-	CN_RECORD_STATE = 6, /**< a snapshot's first chunk; the data is a cn_disk_state */
+	CN_RECORD_SIZE = 5,    /**< the size goes from `offset` to `len`; at first from 0 */
+	CN_RECORD_STATE = 6,   /**< a snapshot's first chunk; the data is a cn_disk_state */
+	CN_RECORD_UNKNOWN = 7, /**< a snapshot's chunk for whole blocks that the sender lacks */
 	CN_N_RECORD_KINDS
 };
 
@@ -61,6 +62,9 @@ enum cn_record_verdict {
 	CN_RECORD_INVALID,    /**< it does not fit the disk's size */
 };
 
+/** Copies words between the host's byte order and the stored one, either way. @role any */
+void cn_record_copy_words(void *to, const void *from, size_t len);
+
 /** The data may be in its place already. @return the length in ret [bytes] @role any */
 size_t cn_record_encode(const struct cn_record *record, void *ret);
 
@@ -83,9 +87,6 @@ void cn_record_encode_state(const struct cn_disk_state *state, void *ret);
 
 /** @return the state in CN_DISK_STATE_LEN bytes @role any */
 struct cn_disk_state cn_record_decode_state(const void *bytes);
-
-/** Writes CN_CHECKPOINT_LEN bytes. @role any */
-void cn_record_encode_checkpoint(const struct cn_checkpoint *checkpoint, void *ret);
 
 /** @return the checkpoint in CN_CHECKPOINT_LEN bytes @role any */
 struct cn_checkpoint cn_record_decode_checkpoint(const void *bytes);

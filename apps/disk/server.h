@@ -24,16 +24,20 @@ struct cn_submission {
 	TAILQ_ENTRY(cn_submission) link;
 };
 
+/** What a request sleeps for. With neither, it is woken by each poll. */
+struct cn_wait {
+	const struct cn_submission *submission; /**< until that is closed; or NULL */
+	uint64_t read;                          /**< until this barrier has passed; or 0 */
+};
+
 /** Only server.c changes it, but for `n_clients`. */
 extern struct cn_nbd_server {
 	pthread_mutex_t lock;
-	pthread_cond_t polled; /**< signalled at least every 100 ms */
 	coronet_group_t group;
-	bool is_ready;      /**< the replica has a majority, and has caught up */
-	bool is_admitted;   /**< and the log has a size, which is at least size= */
-	bool is_barred;     /**< the replica differs from the majority, so it only votes */
-	uint64_t last_read; /**< the number of the latest read that has ended */
-	uint64_t n_failed_reads;
+	bool is_ready;    /**< the replica has a majority, and has caught up */
+	bool is_admitted; /**< and the log has a size, which is at least size= */
+	bool is_barred;   /**< the replica differs from the majority, so it only votes */
+	_Atomic uint64_t n_failed_reads;
 	uint64_t n_clients;
 	bool is_ending; /**< so no client may connect */
 } cn_nbd_server;
@@ -44,7 +48,7 @@ int cn_nbd_server_prepare(void);
 /** Joins the group and starts the threads, after nbdkit's fork(). @return 0 @role any */
 int cn_nbd_server_start(void);
 
-/** Ends the threads, leaves the group, and writes the deferred zeros. @role any */
+/** Ends the threads, leaves the group, and takes a last checkpoint. @role any */
 void cn_nbd_server_stop(void);
 
 /**
@@ -55,7 +59,24 @@ void cn_nbd_server_stop(void);
  */
 bool cn_nbd_server_submit(struct cn_record record, struct cn_submission *submission);
 
+/** @return the number of a read barrier that begins after this call, for many reads @role owner */
+uint64_t cn_nbd_server_barrier(void);
+
+/**
+ * Releases the lock, and sleeps for at most about 200 ms. It returns without the lock.
+ *
+ * @return true if what it has waited for has happened
+ * @role owner
+ */
+bool cn_nbd_server_sleep(struct cn_wait wait);
+
 /** Closes a submission if it is open. Its record may still be applied. @role owner */
 void cn_nbd_server_abandon(struct cn_submission *submission);
+
+/** A read is repeated if this changes meanwhile. It needs no lock. */
+static inline uint64_t cn_nbd_server_count_setbacks(void)
+{
+	return cn_nbd_server.n_failed_reads + cn_copy.n_restores;
+}
 
 #endif

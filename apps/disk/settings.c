@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 struct cn_settings cn_settings = {.group = "disk", .replicas = 3, .exclusive = true};
 
@@ -95,6 +96,22 @@ void cn_disk_drop_cache(int fd, const char *what)
 	cn_disk_require(fdatasync(fd) == 0, what);
 	errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	cn_disk_require(errno == 0 || errno == ENOSYS, what);
+}
+
+void cn_disk_write(int fd, const void *data, size_t len, uint64_t offset, const char *what)
+{
+	for (size_t done = 0; done < len;) {
+		const ssize_t n = pwrite(
+			fd, (const uint8_t *)data + done, len - done, (off_t)(offset + done));
+
+		cn_disk_require(n > 0, what);
+		done += (size_t)n;
+	}
+}
+
+uint64_t cn_disk_hash(const void *data, size_t len, uint64_t seed)
+{
+	return XXH3_64bits_withSeed(data, len, seed);
 }
 
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end)

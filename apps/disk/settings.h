@@ -62,6 +62,12 @@ void cn_disk_require(bool has_succeeded, const char *what);
  */
 void cn_disk_drop_cache(int fd, const char *what);
 
+/** Writes all of the bytes, or ends this node. @param what as above @role any */
+void cn_disk_write(int fd, const void *data, size_t len, uint64_t offset, const char *what);
+
+/** @return the checksum that the table and `index` store: XXH3 @role any */
+uint64_t cn_disk_hash(const void *data, size_t len, uint64_t seed);
+
 /** @return where lseek() finds SEEK_DATA or SEEK_HOLE, or else `end` @role any */
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end);
 
@@ -80,6 +86,11 @@ static inline uint64_t cn_disk_now_ms(void)
 static inline uint64_t cn_disk_min(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
+}
+
+static inline uint64_t cn_disk_max(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
 }
 
 /** The length from `offset` to the next multiple of `unit`, or to `end` if that is nearer. */

@@ -9,36 +9,38 @@
 
 #include "apps/disk/index.h"
 
-/** The unit in which a refill leaves zeros out [bytes]. */
-#define CN_VOLUME_BLOCK_LEN 4096u
-/** The most that cn_volume_read_medium() reads at once [bytes]. */
-#define CN_MEDIUM_READ_MAX (1u << 20)
-/** The largest block of any device, to which a direct read is aligned [bytes]. */
-#define CN_DIRECT_ALIGN     65536u
-#define CN_MEDIUM_SPACE_LEN (CN_MEDIUM_READ_MAX + 2 * CN_DIRECT_ALIGN)
+#define CN_BLOCK_LEN       4096u /**< [bytes] */
+#define CN_NO_BLOCK        UINT64_MAX
+#define CN_READ_BLOCKS_MAX 256u /**< in one call of cn_volume_read() */
+
+/** The disk's size, which a volume that is ahead of its checkpoint may exceed [bytes]. */
+extern _Atomic uint64_t cn_volume_size;
+
+enum cn_source {
+	CN_FROM_CACHE,
+	CN_FROM_MEDIUM, /**< behind the page cache: what a sync and a reboot would leave */
+};
 
 /** What a start has found in the volume. */
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,
 	CN_VOLUME_CHECKPOINTED,
-	CN_VOLUME_UNKNOWN,  /**< data without a checkpoint: an adopted image, unless a restore
-			       follows */
-	CN_VOLUME_IMAGE,    /**< the user's data, which only a group that begins here may have */
-	CN_VOLUME_SUSPECT,  /**< a file that differs from its checkpoint: it is ahead, or older */
-	CN_VOLUME_OUTDATED, /**< older than `index`, and not changed since that was noticed */
+	CN_VOLUME_UNKNOWN, /**< data without a checkpoint: an adopted image, unless a restore
+			      follows */
+	CN_VOLUME_IMAGE,   /**< the user's data, which only a group that begins here may have */
 };
 
 /**
  * Locks the directory, and opens, makes or refuses the volume.
  *
  * @param ret what `index` has, with the checkpoint from which to resume
- * @return its origin; the caller finds out whether a file is suspect
+ * @return its origin
  * @role owner
  */
 enum cn_volume_origin cn_volume_open(struct cn_index *ret);
 
-/** @return true if the replica's log alone gives the disk's content @role any */
-bool cn_volume_has_whole_log(void);
+/** Opens or makes a file in the directory, and evicts its pages. @return its fd @role owner */
+int cn_volume_open_beside(const char *name);
 
 /** Ends the node with the steps for adopting an image. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_image(void);
@@ -49,68 +51,33 @@ __attribute__((noreturn)) void cn_volume_refuse_size(uint64_t size);
 /** Keeps data of unknown origin as `volume.unknown`, and goes on with an empty file. @role owner */
 void cn_volume_set_aside(void);
 
-/** Sets the length. What is cut off reads as zeros if the volume grows again. @role owner */
+/** Sets the length. What a device gains keeps its old bytes. @role owner */
 void cn_volume_resize(uint64_t size);
 
-/**
- * Applies an EXTENT, WRITE or ALLOCATE that fits. If the medium cannot erase, or a backup has to
- * save the range, the zeros for whole MiB are deferred, since that work would hold up every
- * request. They read as zeros at once. A write and a sync first finish the erases in their range.
- *
- * @role owner
- */
-void cn_volume_apply(const struct cn_record *record);
+/** Writes whole blocks, as far as they lie within the disk's size. @role any */
+void cn_volume_write(const void *data, uint64_t block, size_t n);
 
 /**
- * Has `save` called, on any thread, before a record or its deferred zeros change the medium.
+ * Reads whole blocks without verifying them. What lies beyond the end reads as zeros.
  *
- * @param save NULL: no backup needs that
- * @role owner
- */
-void cn_volume_before_change(void (*save)(uint64_t offset, uint64_t len));
-
-/** Writes the deferred zeros of each MiB that the range touches. @role any */
-void cn_volume_finish_erases(uint64_t offset, uint64_t len);
-
-/**
- * Applies an EXTENT to a range that has only zeros. It writes no block of zeros, so that the volume
- * is as sparse as the snapshot's source.
- *
- * @role owner
- */
-void cn_volume_fill(const struct cn_record *extent);
-
-/**
- * Logs a block that it cannot read.
- *
- * @return false, with errno; that is 0 if the volume ends before, as it may during a restore
+ * @return false if it cannot; for a single block of the medium, that is logged
  * @role any
  */
-bool cn_volume_read(void *buf, size_t len, uint64_t offset);
+bool cn_volume_read(void *buf, uint64_t block, size_t n, enum cn_source source);
 
 /**
- * Reads the old data where zeros are deferred, which a backup still has to save.
+ * Has the medium free whole units of cn_volume_erase_unit(), and reserve them again if asked.
  *
- * @return as cn_volume_read()
+ * @return false if it does not, so that they may keep their bytes
  * @role any
  */
-bool cn_volume_read_stored(void *buf, size_t len, uint64_t offset);
+bool cn_volume_erase(uint64_t block, uint64_t end, bool reserves);
 
-/**
- * Reads behind the page cache: what the volume would have after a sync and a reboot. The caller
- * finishes the range's erases first.
- *
- * @param space CN_MEDIUM_SPACE_LEN bytes
- * @return the data, within `space`; NULL, with errno, if it fails or ends
- * @role any
- */
-const void *cn_volume_read_medium(uint8_t *space, size_t len, uint64_t offset);
+/** @return [blocks] @role any */
+uint64_t cn_volume_erase_unit(void);
 
-/** @return where data begins from `offset` on, or else `end` @role any */
-uint64_t cn_volume_next_data(uint64_t offset, uint64_t end);
-
-/** @return where a hole begins from `offset` on, or else `end` @role any */
-uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end);
+/** @return the first block from this one on that is no hole, or else the disk's end @role any */
+uint64_t cn_volume_next_data(uint64_t block);
 
 /** @return true if the file system is too full to fill any hole @role any */
 bool cn_volume_is_nearly_full(void);
@@ -127,10 +94,15 @@ uint64_t cn_volume_data_len(void);
 /** Syncs the image, and ends the node if the file was deleted or replaced. @role any */
 void cn_volume_sync(void);
 
-/** Labels a device, which must be synced up to the checkpoint. A file has no label. @role owner */
-void cn_volume_write_label(const struct cn_checkpoint *checkpoint);
+/** How many blocks the first so many bytes touch. */
+static inline uint64_t cn_blocks_up_to(uint64_t offset)
+{
+	return (offset + CN_BLOCK_LEN - 1) / CN_BLOCK_LEN;
+}
 
-/** Makes that label survive a power failure. @role any */
-void cn_volume_sync_label(void);
+static inline uint64_t cn_volume_n_blocks(void)
+{
+	return cn_blocks_up_to(cn_volume_size);
+}
 
 #endif

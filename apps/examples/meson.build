@@ -18,7 +18,7 @@ disk_in_one_file = custom_target('replicated_disk.c', input: disk_sources,
 if dep_nbdkit.found()
   shared_module('replicated_disk', disk_in_one_file,
     name_prefix: '',
-    dependencies: [dep_libcoronet, dep_nbdkit, dep_threads])
+    dependencies: [dep_libcoronet, dep_nbdkit, dep_threads, dep_xxhash])
 endif
 
 # A service engine, built so that it stays true and installed as source.

@@ -121,6 +121,28 @@ sim_store = executable('sim_store', 'disk_log/sim_store.c', 'disk_log/store_mode
   dependencies: [dep_simfs, dep_sim_check])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
+if dep_nbdkit.found()
+  volume_wrap = []
+  foreach name : ['_exit', 'fallocate64', 'fdatasync', 'fstatvfs64', 'fsync', 'ftruncate64',
+      'open64', 'openat64', 'pread64', 'pwrite64']
+    volume_wrap += '-Wl,--wrap=' + name
+  endforeach
+  # Its caches are small, so that they overflow. Fortified calls would pass the wrappers by.
+  # The parser of the parameters is left out, since it needs nbdkit.
+  volume_node = shared_module('volume_node', 'volume/node.c', disk_store_sources,
+    c_args: ['-DCN_TABLE_PAGES=24u', '-DCN_JOURNAL_BLOCKS=16u', '-U_FORTIFY_SOURCE',
+      '-ffunction-sections'],
+    link_args: volume_wrap + '-Wl,--gc-sections', gnu_symbol_visibility: 'hidden',
+    include_directories: root_inc,
+    dependencies: [dep_libcoronet.partial_dependency(includes: true), dep_nbdkit, dep_xxhash])
+  test('sim_volume', executable('sim_volume', 'volume/media.c', 'volume/sim_volume.c',
+      'volume/world.c', '../../apps/disk/record.c', 'mutants.c', 'seeds.c',
+      c_args: '-DCN_NODE_MODULE="@0@"'.format(volume_node.full_path()),
+      export_dynamic: true, link_depends: volume_node,
+      dependencies: [dep_sim_check, dep_libcoronet.partial_dependency(includes: true), dep_nbdkit]),
+    suite: 'sim', timeout: 600)
+endif
+
 mirror_wrap = []
 foreach name : ['clock_gettime', 'cn_fs_posix_close', 'cn_fs_posix_open', 'cn_mirror_keep',
   'cn_mirror_replace', 'cn_replica_cmd_connect', 'coronet_client_explain', 'coronet_client_fd',

@@ -33,7 +33,8 @@ PLAYS = {"G": "sim_scale", "H": "sim_hot", "T": "sim_token_loss"}
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
           "C": "sim_mirror", "W": "load/sim_load", "U": "sim_rdma",
-          "Y": "sim_rdma_dual", "J": "sim_sharing", "E": "sim_paths", "A": "sim_keys"}
+          "Y": "sim_rdma_dual", "J": "sim_sharing", "E": "sim_paths", "A": "sim_keys",
+          "Z": "sim_volume"}
 # A mutant may name a directed play of these folders in place of a predicate.
 BEDS = ("tests/unit/durable", "tests/unit/cpg", "tests/unit/keys", "tests/unit/totem")
 MUTANTS = wrong_code.mutants(ROOT)

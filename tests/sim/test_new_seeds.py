@@ -14,7 +14,7 @@ import sys
 SEEDS = {"sim_swarm": 3000, "sim_quorum": 1500, "sim_durable": 3000, "sim_service": 3000,
          "load/sim_load": 1000, "sim_replica": 3000, "sim_store": 10000, "sim_mirror": 10000,
          "sim_knet": 1000, "sim_links": 1000, "sim_narrow": 1000, "sim_rdma": 10000,
-         "sim_rdma_dual": 1000, "sim_paths": 1000, "sim_keys": 10000}
+         "sim_rdma_dual": 1000, "sim_paths": 1000, "sim_keys": 10000, "sim_volume": 3000}
 SEEDS_A_DAY = 100000
 
 

@@ -2,18 +2,20 @@
 """The replicated disk on a cluster of three, for its tests and its benchmark."""
 
 import contextlib
+import glob
 import os
 import pathlib
 import shutil
 import subprocess
 
-import harness  # noqa: F401
+import harness
 import nbd_client as nbd
 import netns
 import vsrun
 from checks import expect
 
 NODES = (1, 2, 3)
+RELEASE = "f5a253e8"  # 0.9.0
 
 
 class Disk:
@@ -112,6 +114,22 @@ def loop_device(path, size, block_size=512, which="--find"):
         subprocess.run(["losetup", "--detach", name], check=True)
 
 
+def released_plugin(disk, args):
+    """Builds it from the git history, with today's library."""
+    folder = os.path.join(disk.cluster.dir, RELEASE)
+    archive = subprocess.run(["git", "-C", harness.ROOT, "archive", RELEASE, "apps/disk"],
+                             capture_output=True, check=False)
+    if archive.returncode != 0:
+        raise vsrun.NotRun(f"commit {RELEASE} is not in the git history; use a full clone")
+    os.mkdir(folder)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+    subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f"-I{folder}",
+                    f"-I{harness.ROOT}/ipc-shm/include", *glob.glob(f"{folder}/apps/disk/*.c"),
+                    "-o", f"{folder}/plugin.so", f"-L{args.build}/ipc-shm/lib/coronet",
+                    "-lcoronet"], check=True)
+    return f"{folder}/plugin.so"
+
+
 def several_writers(function):
     """Marks a part whose disk has exclusive=false."""
     function.has_several_writers = True
@@ -141,6 +159,12 @@ def connect(disk, node, export=b""):
 def everywhere(disk, offset, data):
     for node in disk.servers:
         connect(disk, node, b"readonly").expect(offset, data)
+
+
+def coronet(disk, *words, node=1):
+    """Runs `coronet` on a node, whatever its status."""
+    path = os.path.join(os.path.dirname(os.path.dirname(disk.plugin)), "coronet", "coronet")
+    return disk.cluster.run(node, [path, *words], check=False)
 
 
 def expect_end(disk, node, says):

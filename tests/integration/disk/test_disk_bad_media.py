@@ -1,35 +1,33 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The replicated disk serves on beside unreadable sectors, and during a long trim, on media that
+"""The replicated disk serves on beside unreadable sectors, and orders long writes, on media that
 cannot write zeros. programs/bad_volume.c models them."""
 
 import errno
 import os
 import pathlib
-import select
 import signal
 
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_equal, expect_safe
+from checks import expect_equal, expect_safe
 from media import Media, Model
-from nbd_disk import NODES, connect, everywhere, expect_end, loop_device, part, several_writers
+from nbd_disk import NODES, connect, everywhere, loop_device, part, several_writers
 from volumes import Volumes
 
 MIB, PAGE = 1 << 20, 4096
 SIZE = 64 * MIB
-# Of the pages with a bad sector, by node. The first is the last that start() writes, so a
-# checkpoint has its hash.
+# Of the pages with a bad sector, by node.
 BAD = {1: SIZE - PAGE, 2: 5 * MIB + 65536}
 
 
-def start(disk, args, hole=0):
-    """Fills the disk behind a hole; returns the model, a client of node 1, and the content."""
+def start(disk, args):
+    """Fills the disk; returns the model, a client of node 1, and the content."""
     model = Model(disk, args.build)
     disk.start(*NODES)
-    client, content = connect(disk, 1), bytearray(hole) + os.urandom(SIZE - hole)
-    for at in range(hole, SIZE, 4 * MIB):
+    client, content = connect(disk, 1), bytearray(os.urandom(SIZE))
+    for at in range(0, SIZE, 4 * MIB):
         client.write(at, content[at:at + 4 * MIB])
     everywhere(disk, SIZE - PAGE, content[-PAGE:])
     return model, client, content
@@ -51,7 +49,7 @@ def all_have(disk, content):
 
 
 def both_donors_have_a_bad_sector(disk, args):
-    """They name it and serve on, also through a restart. Node 3 is filled once it is trimmed."""
+    """They name it and repair it, and node 3 is filled."""
     model, client, content = start(disk, args)
     segments = [min(disk.file(node, "replica").glob("segment-*")) for node in NODES]
 
@@ -66,7 +64,7 @@ def both_donors_have_a_bad_sector(disk, args):
     damage(model)
     disk.start(3)
     for node, page in BAD.items():
-        text = f"{PAGE} bytes at {page} of the disk (sector {page // 512 + 1} of"
+        text = f"{PAGE} bytes at {page} of the disk (from sector {page // 512} of"
         vsrun.wait_for(lambda n=node, t=text: t in disk.errors(n), 90,
                        f"node {node} does not name its sector")
     disk.kill_servers(1)
@@ -75,34 +73,31 @@ def both_donors_have_a_bad_sector(disk, args):
     content[:6] = b"served"
     client.write(0, b"served")
     connect(disk, 2).expect(0, b"served")
-    for page in BAD.values():
-        trim(client, content, page + 512, page + 1024)
     all_have(disk, content)
 
 
 def a_trim_overwrites_bad_sectors(disk, args):
-    """It begins within a page, and a backup is open, which cannot save the old block."""
+    """It begins within a page, and a backup is open, which cannot get the old block."""
     model, client, content = start(disk, args)
+    backup, old = connect(disk, 2, b"snapshot"), content[BAD[2]:BAD[2] + PAGE]
     damage(model)
-    backup = connect(disk, 2, b"snapshot")
     trim(client, content, 5 * MIB + 512, SIZE)
     all_have(disk, content)
-    backup.request(nbd.READ, BAD[2], errno.EIO, length=PAGE)
+    expect_safe(backup.read(BAD[2], PAGE, errno.EIO) in (None, old), "the backup has other bytes")
 
 
 def clients_read_a_bad_sector(disk, args):
-    """A backup gets an error. A writer's node ends, so that its client turns to a sound copy."""
+    """Each gets the bytes of another node, and the sector is written again."""
     model, client, content = start(disk, args)
-    damage(model)
-    for export in b"snapshot", b"readonly":
-        connect(disk, 2, export).request(nbd.READ, BAD[2] - PAGE, errno.EIO, length=2 * PAGE)
-    client.send(nbd.READ, BAD[1] - PAGE, length=2 * PAGE)
-    expect_end(disk, 1, "cannot read the volume: Input/output error")
-    connect(disk, 2).expect(BAD[1], content[BAD[1]:])
+    for reader, node in (connect(disk, 2, b"snapshot"), 2), (client, 1):
+        model.set("bad_sector", BAD[node] + 512, [node])
+        reader.expect(BAD[node] - PAGE, content[BAD[node] - PAGE:BAD[node] + PAGE])
+        vsrun.wait_for(lambda n=node: not (model.folder(n) / "bad_sector").is_symlink(), 60,
+                       "the sector is not written")
 
 
 def the_name_leads_to_another_device(disk, args):
-    """A write at a bad sector has to bypass the page cache, and must still reach the volume."""
+    """A read at a bad sector has to bypass the page cache, and must still reach the volume."""
     link, other = (pathlib.Path(disk.cluster.dir, name) for name in ("link", "other"))
     with Media(disk) as media, loop_device(other, SIZE + MIB) as other_device:
         media.device(1, 512, writes_zeros=False, discards=False)
@@ -111,29 +106,13 @@ def the_name_leads_to_another_device(disk, args):
         model = Model(disk, args.build, media.volumes)
         disk.start(*NODES)
         client = connect(disk, 1)
+        client.write(0, b"w" * PAGE)
         link.unlink()
         link.symlink_to(other_device)
         model.set("bad_sector", MIB + 512, [1])
         client.write(512, b"x" * 512)
         expect_safe(b"x" not in other.read_bytes(), "the other device was written")
-        everywhere(disk, 0, bytes(512) + b"x" * 512)
-
-
-def requests_pass_a_long_trim(disk, args):
-    """It begins in a hole, where it is fast. It cannot end before the test lifts the limit, or half
-    a minute has passed."""
-    model, client, content = start(disk, args, hole=SIZE // 2)
-    model.set("mb_per_s", 1)
-    client.send(nbd.TRIM, MIB, length=SIZE - MIB)
-    with open(disk.file(2, "volume"), "rb") as volume:
-        vsrun.wait_for(lambda: os.pread(volume.fileno(), PAGE, SIZE // 2) == bytes(PAGE), 60,
-                       "the trim does not begin")
-    connect(disk, 2).write(0, b"passed")
-    everywhere(disk, 0, b"passed")
-    expect(not select.select([client.socket], [], [], 0)[0], "they have waited for the trim")
-    model.set("mb_per_s", None)
-    expect_equal("the trim's error", client.error(), 0)
-    all_have(disk, b"passed" + content[6:MIB] + bytes(SIZE - MIB))
+        everywhere(disk, 0, b"w" * 512 + b"x" * 512)
 
 
 @several_writers
@@ -200,6 +179,6 @@ def a_refilled_node_spares_a_later_write(disk, args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, ()) for function in (
         both_donors_have_a_bad_sector, a_trim_overwrites_bad_sectors, clients_read_a_bad_sector,
-        the_name_leads_to_another_device, requests_pass_a_long_trim,
+        the_name_leads_to_another_device,
         a_long_write_spares_a_later_one, a_frozen_write_spares_a_later_one,
         a_refilled_node_spares_a_later_write)])

@@ -208,8 +208,8 @@ def zeroing_keeps_its_space(disk, _args):
         client.write(0, b"x" * MIB)
         client.request(nbd.ZERO, 0, length=8 * MIB, flags=flags)
         everywhere(disk, 0, bytes(MIB))
-        expect_equal("MiB in use", [volume(disk, n).stat().st_blocks >> 11 for n in NODES],
-                     [wanted] * 3)
+        vsrun.wait_for(lambda w=wanted: {volume(disk, n).stat().st_blocks >> 11 for n in NODES}
+                       == {w}, 60, f"the volumes do not take {wanted} MiB")
 
 
 def trimming_without_holes(disk, _args):
@@ -317,28 +317,6 @@ def an_adopted_image_without_an_index(disk, args):
     expect_safe(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
 
 
-def a_refill_seldom_searches_for_holes(disk, _args):
-    if not shutil.which("strace"):
-        raise vsrun.NotRun("needs strace")
-    data, trace = os.urandom(4 * MIB), pathlib.Path(disk.cluster.dir, "trace")
-    client = connect(disk, 1)
-    client.write(0, data)
-    while any(list(pathlib.Path(disk.dir(n)).glob("replica/segment-*001")) for n in NODES):
-        client.write(0, data)
-    disk.kill_servers(1, 3)
-    volume(disk, 1).unlink()
-    with subprocess.Popen(["strace", "-f", "-e", "lseek", "-o", trace, "-p",
-                           str(disk.servers[2].pid)], stderr=subprocess.PIPE) as tracer:
-        try:
-            tracer.stderr.readline()
-            disk.start(1)
-            everywhere(disk, 0, data + bytes(4 * MIB))
-        finally:
-            tracer.terminate()
-    searches = trace.read_text(encoding="utf-8").count("SEEK_DATA")
-    expect(0 < searches < 10, f"{searches} searches in one run of data")
-
-
 def main():
     args = vsrun.arguments(__doc__)
     quick = {"token": 1000, "token_coefficient": 0}
@@ -349,8 +327,7 @@ def main():
         part(only_the_latest_client_writes, SIZE, (), totem=quick),
         *(part(function, SIZE, totem=TOTEM) for function in (
             two_writers_beside_new_clients,
-            zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still,
-            *[a_refill_seldom_searches_for_holes] * args.full)),
+            zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still)),
         part(writes_before_a_disconnect, SIZE, totem=TOTEM),
         *(part(function, SIZE, (), totem=TOTEM) for function in (
             looking_takes_nothing_away, a_stale_reader_may_not_write,

@@ -12,7 +12,8 @@ import subprocess
 import harness
 import vsrun
 from checks import expect, expect_equal
-from nbd_disk import NODES, connect, everywhere, part
+from nbd_disk import NODES, connect, everywhere, part, released_plugin
+from volumes import Volumes
 
 SIZE = 1 << 20
 TOTEM = {"token": 3000, "token_coefficient": 0}
@@ -67,15 +68,22 @@ class Probes(contextlib.ExitStack):
 
 
 def a_barred_node_gives_the_export_up(disk, args):
-    """Its writes are exclusive, so a client would wait in the handshake."""
+    """Its writes are exclusive, so a client would wait in the handshake. Its volume is damaged
+    before it has a table, and the other nodes have none to correct that."""
     def check():
         return disk.cluster.run(2, [f"{probes.tools}/coronet", "replica", "check", "--timeout=60",
                                     "disk"], check=False).returncode
 
+    disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
     with Probes(disk, args) as probes:
-        probes.expect_agent("monitor", 0, "")
+        Volumes(disk).await_checkpoints(1)
+        disk.kill_servers(1)
         with disk.file(1, "volume").open("r+b") as f:
             f.write(b"D")
+        del disk.plugins[1]
+        disk.start(1)
+        probes.expect_condition("is ready.")
+        probes.expect_agent("monitor", 0, "")
         expect_equal("the check", check(), 1)
         vsrun.wait_for(lambda: probes.agent("monitor").returncode == 1, 10, "the monitor passes")
         for action in "monitor", "start":

@@ -54,21 +54,9 @@ def the_check_reads_the_medium(disk, args):
         media.change_behind_cache(2, 2 * MIB, b"y")
         everywhere(disk, 2 * MIB, b"x" * 4096)
         said = check(disk, args).stdout
-        expect_safe("2: DIFFERS" in said and "in part 2" in said, said)
-
-
-def a_start_reads_the_medium(disk, _args):
-    """After a failed write the cache has bytes that the device lacks, here a block of zeros. The
-    cache outlives the server, since another process has the device open."""
-    with Media(disk) as media:
-        media.device(2, 512, writes_zeros=False, discards=False)
-        disk.start(*NODES)
-        everywhere(disk, 0, bytes(4096))
-        with open(media.volumes[2], "rb"):
-            disk.kill_servers(2)
-            media.change_behind_cache(2, 0, b"stored")
-            disk.start(2)
-            connect(disk, 2).expect(0, b"stored")
+        vsrun.wait_for(lambda: "is repaired" in disk.errors(2), 60, said)
+        vsrun.wait_for(lambda: b"y" not in media.backings[2].read_bytes()[MIB:], 60, "it stays")
+        expect_equal("the next check", check(disk, args).returncode, 0)
 
 
 def a_bad_sector_behind_the_cache(disk, _args):
@@ -77,19 +65,14 @@ def a_bad_sector_behind_the_cache(disk, _args):
     with Media(disk) as media:
         media.fragile_file(2)
         disk.start(*NODES)
-        client, reader = connect(disk, 1), connect(disk, 2, b"readonly")
-        client.write(0, content)
+        reader = connect(disk, 2, b"readonly")
+        connect(disk, 1).write(0, content)
         everywhere(disk, 0, content)
         media.make_unreadable(2, bad)
-        failed = []
         for place in range(0, LARGE, 16 * PAGE):
-            if reader.read(place, 16 * PAGE, errno.EIO) != content[place:place + 16 * PAGE]:
-                failed.append(place)
+            reader.expect(place, content[place:place + 16 * PAGE])
         expect_equal("the blocks that the log names",
                      re.findall(r"bytes at (\d+) ", disk.errors(2)), [str(bad)])
-        expect_equal("the reads that failed", failed, [bad - bad % (16 * PAGE)])
-        expect(disk.errors(2).count("has failed once") <= 2, "each read near the block is logged")
-        client.write(bad, content[bad:bad + PAGE])
         everywhere(disk, 0, content)
 
 
@@ -221,8 +204,7 @@ def main():
         random_part(*others), random_part(*files, random_hangs), random_part(*others, random_hangs)]
     vsrun.parts(args, [
         *(part(function, SIZE, (), totem=TOTEM) for function in (
-            zeros_within_a_page, the_check_reads_the_medium,
-            *[a_start_reads_the_medium] * args.full)),
+            zeros_within_a_page, the_check_reads_the_medium)),
         part(a_bad_sector_behind_the_cache, LARGE, (), totem=TOTEM), *short, *long * args.full])
 
 

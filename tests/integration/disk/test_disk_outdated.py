@@ -5,10 +5,12 @@ stays. Its node must never serve the old data, and no crash may look like that."
 
 import concurrent.futures
 import contextlib
+import errno
 import fcntl
 import os
 import pathlib
 import random
+import select
 import shutil
 import signal
 import struct
@@ -18,7 +20,7 @@ import time
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_safe
+from checks import expect, expect_equal, expect_safe
 from ledger import EXT4_IOC_SHUTDOWN, LOOP_MAJOR, NOLOGFLUSH
 from nbd_disk import NODES, connect, everywhere, part
 from volumes import MIB, Volumes
@@ -37,7 +39,7 @@ def old_copies(volumes, *nodes):
     return copies
 
 
-def the_log_repairs_them(disk, _args):
+def their_reads_are_right_at_once(disk, _args):
     """Node 1 has a file, and node 2 a device."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, 1, 2)
@@ -45,24 +47,27 @@ def the_log_repairs_them(disk, _args):
         volumes.put_back(copies)
         disk.start(1, 2)
         volumes.verify()
-        volumes.expect_alarms(1, 1, 0)
+        volumes.expect_repairs(1, 2)
 
 
-def a_peer_fills_them(disk, args):
-    """The logs no longer reach back. With --full the same copies come back after the refill."""
+def they_are_repaired_without_a_read(disk, _args):
+    """Node 1's table is put back with its volume."""
     with Volumes(disk, [2]) as volumes:
-        copies = old_copies(volumes, 1, 2)
-        volumes.trim_logs()
-        for turn in range(1, 3 if args.full else 2):
-            volumes.stop(1, 2)
-            volumes.put_back(copies)
-            disk.start(1, 2)
-            volumes.verify()
-            volumes.expect_alarms(turn, turn, 0)
+        disk.start(*NODES)
+        volumes.write(3, 0, 4 * MIB)
+        volumes.stop(1)
+        copies, table = volumes.copy(1, 2), disk.file(1, "table").read_bytes()
+        disk.start(1)
+        volumes.write(3, MIB, 6 * MIB)
+        volumes.stop(1, 2)
+        volumes.put_back(copies)
+        disk.file(1, "table").write_bytes(table)
+        disk.start(1, 2)
+        volumes.await_content(1, 2)
 
 
 def later_writes_do_not_hide_it(disk, _args):
-    """While node 1 is away, a client overwrites both ends of the write that its copy lacks."""
+    """While node 1 is away, a client overwrites parts of the blocks that its copy lacks."""
     with Volumes(disk) as volumes:
         disk.start(*NODES)
         volumes.verify()
@@ -70,11 +75,11 @@ def later_writes_do_not_hide_it(disk, _args):
         volumes.write(2, 0, 65536)
         volumes.stop(1)
         volumes.put_back(copies)
-        volumes.write(2, 0, 4096)
-        volumes.write(2, 61440, 4096)
+        volumes.write(2, 0, 4608)
+        volumes.write(2, 61000, 4096)
         disk.start(1)
         volumes.verify()
-        volumes.expect_alarms(1, 0, 0)
+        volumes.expect_repairs(1)
 
 
 def another_disks_image(disk, _args):
@@ -104,7 +109,7 @@ def a_device_from_before_the_disk_grew(disk, _args):
         disk.parameters[2].remove("grow=true")
         disk.start(2)
         volumes.verify()
-        volumes.expect_alarms(0, 1, 0)
+        volumes.expect_repairs(2)
 
 
 def expect_refusal(disk, node):
@@ -128,7 +133,6 @@ def a_device_from_before_its_log_was_lost(disk, _args):
 
 
 def a_device_from_before_its_adoption(disk, args):
-    """Its label names a later write than the new disk has."""
     with Volumes(disk, [1]) as volumes:
         disk.start(*NODES)
         volumes.write(1, 0, 4096, times=200)
@@ -146,28 +150,20 @@ def a_device_from_before_its_adoption(disk, args):
 
 
 def three_old_volumes_lose_nothing(disk, _args):
-    """They wait, also after a restart, until one node has its current volume again."""
+    """Reads fail where they are old, until one node has its current volume again."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, *NODES)
-        volumes.trim_logs()
         volumes.stop(*NODES)
         current = volumes.copy(1)
         volumes.put_back(copies)
-        for turn in 1, 2:
-            disk.start(*NODES)
-            clients = [connect(disk, node, b"readonly") for node in NODES]
-            for client in clients:
-                client.send(nbd.READ, length=512)
-            vsrun.wait_for(lambda t=turn: volumes.alarms() == [t] * 3, 60, "no alarm")
-            time.sleep(2)  # for an answer or an erasure, which must not come
-            for client in clients:
-                client.socket.setblocking(False)
-                with contextlib.suppress(BlockingIOError):
-                    expect_safe(False, f"a read is answered: {client.socket.recv(16)}")
-            disk.kill_servers(*NODES)
-            expect_safe(volumes.copy(*NODES) == copies, "a volume has changed")
-        volumes.put_back(current)
         disk.start(*NODES)
+        for node in NODES:
+            client = connect(disk, node, b"readonly")
+            client.expect(0, volumes.content[:MIB])
+            client.request(nbd.READ, MIB, errno.EIO, length=512)
+        disk.kill_servers(1)
+        volumes.put_back(current)
+        disk.start(1)
         volumes.verify()
 
 
@@ -180,7 +176,7 @@ def leave_node_3_behind(volumes):
 
 
 def die_ahead_of_the_checkpoint(volumes):
-    """Nodes 1 and 2 die when node 1's witness has just been overwritten. The write is the last
+    """Nodes 1 and 2 die when a block of node 1 has just been overwritten. The write is the last
     in its log, so nothing there tells that it was committed."""
     disk = volumes.disk
     volumes.write(1, 4 * MIB, 4096)
@@ -200,79 +196,27 @@ def a_volume_that_is_ahead_fills_a_peer(disk, _args):
         die_ahead_of_the_checkpoint(volumes)
         disk.start(1, 3)
         volumes.verify()
-        volumes.expect_alarms(0, 0, 0)
+        volumes.expect_repairs()
 
 
-def an_old_volume_fills_no_peer(disk, args):
-    """The same, but node 1's volume is put back. It says so without a commit, and all wait for
-    node 2."""
+def an_old_volume_gives_no_peer_its_bytes(disk, _args):
+    """The same, but node 1's volume is put back. Reads wait for node 2."""
     with Volumes(disk) as volumes:
         copies = leave_node_3_behind(volumes)
         die_ahead_of_the_checkpoint(volumes)
         volumes.put_back(copies)
-        before = volumes.copy(3)
         disk.start(1, 3)
-        vsrun.wait_for(lambda: volumes.alarms() == [1, 0, 0], 20, "no alarm")
-        time.sleep(3)  # for a snapshot, which must not come
-        expect_safe(volumes.copy(3) == before, "node 3 was filled from the old volume")
-        said = disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "diagnose"], check=False)
-        expect("snapshot_begin" not in said.stdout, said.stdout)
+        client = connect(disk, 3)
+        client.send(nbd.READ, 2 * MIB, length=4096)
+        vsrun.wait_for(lambda: "wait for a sound copy" in disk.errors(3), 60, "no cause is logged")
+        expect_safe(not select.select([client.socket], [], [], 1)[0], "the read is answered")
         disk.start(2)
+        expect_equal("the read's error", client.error(), 0)
         volumes.verify()
-
-
-def a_dropped_record_clears_no_old_volume(disk, _args):
-    """Only node 1 logs a write to its witness, with a sector of zeros that the old copy has too.
-    The others go on without that write."""
-    def has_logged():
-        return any(data[:64] in file.read_bytes()
-                   for file in disk.file(1, "replica").glob("segment-*"))
-
-    data = os.urandom(3584) + bytes(512)
-    with Volumes(disk) as volumes, concurrent.futures.ThreadPoolExecutor() as pool:
-        disk.start(*NODES)
-        volumes.verify()
-        copies = volumes.copy(1)
-        volumes.write(1, 4 * MIB, 4096)
-        volumes.stop(1)
-        disk.start(1)
-        client = connect(disk, 1)
-        # A steady writer becomes the sequencer, which logs a write without its peers.
-        until = time.monotonic() + 1
-        while time.monotonic() < until:
-            client.write(0, bytes(4096))
-        for node in 2, 3:
-            os.kill(disk.servers[node].pid, signal.SIGSTOP)
-        pool.submit(client.write, 4 * MIB, data)
-        try:
-            vsrun.wait_for(has_logged, 20, "node 1 does not log the write")
-        finally:
-            disk.kill_servers(*NODES)
-        volumes.put_back(copies)
-        disk.start(2, 3)
-        volumes.write(2, 0, 4096)
-        disk.start(1)
-        volumes.verify()
-        volumes.expect_alarms(1, 0, 0)
-
-
-def an_older_device_fills_a_peer(disk, _args):
-    """Node 1's own log has what its device lacks, but is not known to be committed."""
-    with Volumes(disk, [1]) as volumes:
-        leave_node_3_behind(volumes)
-        volumes.stop(1)
-        copies = volumes.copy(1)
-        disk.start(1)
-        volumes.write(1, 4 * MIB, 4096)
-        volumes.stop(1, 2)
-        volumes.put_back(copies)
-        disk.start(1, 3)
-        volumes.verify()
-        volumes.expect_alarms(1, 0, 0)
 
 
 def write_until_lost(client, seed):
-    """Keeps changing a few blocks, so that the volumes are ahead of their witnesses."""
+    """Keeps changing a few blocks, so that the volumes are ahead of their tables."""
     rng = random.Random(seed)
     with contextlib.suppress(ConnectionError):
         while True:
@@ -303,7 +247,7 @@ def crashes(volumes, args, crash, rounds):
         job.result()
         disk.start(*NODES)
         everywhere(disk, MIB, b"%8d" % turn)
-        volumes.expect_alarms(0, 0, 0)
+        volumes.expect_repairs()
     disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check", "--timeout=60",
                          "disk"])
     return f"{rounds} times"
@@ -349,12 +293,12 @@ def power_failures_raise_no_alarm(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    short = [the_log_repairs_them, later_writes_do_not_hide_it, kills_raise_no_alarm,
-             power_failures_raise_no_alarm, a_volume_that_is_ahead_fills_a_peer]
-    long = [a_peer_fills_them, another_disks_image, a_device_from_before_the_disk_grew,
+    short = [their_reads_are_right_at_once, they_are_repaired_without_a_read,
+             later_writes_do_not_hide_it, kills_raise_no_alarm, power_failures_raise_no_alarm,
+             a_volume_that_is_ahead_fills_a_peer]
+    long = [another_disks_image, a_device_from_before_the_disk_grew,
             a_device_from_before_its_adoption, a_device_from_before_its_log_was_lost,
-            three_old_volumes_lose_nothing, an_old_volume_fills_no_peer,
-            a_dropped_record_clears_no_old_volume, an_older_device_fills_a_peer]
+            three_old_volumes_lose_nothing, an_old_volume_gives_no_peer_its_bytes]
     vsrun.parts(args, [part(function, SIZE, (), totem=TOTEM)
                        for function in short + long * args.full])
 

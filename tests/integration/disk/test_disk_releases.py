@@ -1,75 +1,145 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The replicated disk passes between today's plugin and that of the last release, node by node and
-in both directions. test_disk_stored.py has what earlier ones have stored."""
+"""The replicated disk passes from the last release's plugin to today's, node by node.
+test_disk_stored.py has what earlier ones have stored."""
 
 import errno
-import glob
 import os
+import re
+import shutil
 import subprocess
+import time
 
-import harness
+import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect_equal, expect_safe
-from nbd_disk import NODES, connect, everywhere, part
+from checks import expect, expect_equal, expect_safe
+from media import Model
+from nbd_disk import NODES, connect, coronet, everywhere, expect_end, part, released_plugin
 from volumes import MIB, Volumes
 
 SIZE = 8 * MIB
 TOTEM = {"token": 3000, "token_coefficient": 0}
-RELEASE = "f5a253e8"  # 0.9.0
-MARK = b"only in this volume"
 
 
-def released_plugin(disk, args):
-    """Builds it from the git history, with today's library."""
-    folder = os.path.join(disk.cluster.dir, RELEASE)
-    archive = subprocess.run(["git", "-C", harness.ROOT, "archive", RELEASE, "apps/disk"],
-                             capture_output=True, check=False)
-    if archive.returncode != 0:
-        raise vsrun.NotRun(f"commit {RELEASE} is not in the git history; use a full clone")
-    os.mkdir(folder)
-    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
-    subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f"-I{folder}",
-                    f"-I{harness.ROOT}/ipc-shm/include", *glob.glob(f"{folder}/apps/disk/*.c"),
-                    "-o", f"{folder}/plugin.so", f"-L{args.build}/ipc-shm/lib/coronet",
-                    "-lcoronet"], check=True)
-    return f"{folder}/plugin.so"
+def start_old(disk, args):
+    disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
+    disk.start(*NODES)
+    return disk.plugins[1]
 
 
-def there_and_back(disk, args):
-    """Each plugin overwrites what the other has written. A mark in each volume, of which the log
-    knows nothing, would not survive a refill. In the end the first copies are put back."""
-    old = released_plugin(disk, args)
-    marks = {1: SIZE - MIB, 2: SIZE}
+def upgrade(disk, *nodes):
+    for node in nodes:
+        if node in disk.servers:
+            disk.kill_servers(node)
+        del disk.plugins[node]
+        disk.start(node)
+
+
+def it_refuses_a_table(disk, args):
+    """It would ignore it. Once its directory is emptied, today's nodes fill it."""
     with Volumes(disk, [2]) as volumes:
-        del volumes.content[SIZE - MIB:]
-        copies = {}
-        for plugin in [*[old] * args.full, disk.plugin, old, disk.plugin]:
-            disk.plugins = dict.fromkeys(NODES, plugin)
-            disk.start(*NODES)
-            volumes.verify()
-            volumes.write(3, 0, MIB)
-            volumes.stop(*NODES)
-            if not copies:
-                copies = volumes.copy(*marks)
-                for node, offset in marks.items():
-                    with volumes.paths[node].open("r+b") as f:
-                        os.pwrite(f.fileno(), MARK, offset)
-        volumes.expect_alarms(0, 0, 0)
-        for node, data in volumes.copy(*marks).items():
-            expect_safe(data.startswith(MARK, marks[node]), f"node {node} was refilled")
-        volumes.put_back(copies)
-        disk.start(*NODES)
+        old = start_old(disk, args)
+        volumes.write(3, 512, MIB)
+        volumes.stop(1, 2)
+        upgrade(disk, *NODES)
+        volumes.trim_logs()
+        volumes.stop(1, 2)
+        before = volumes.copy(1, 2), [disk.file(node, "index").read_bytes() for node in (1, 2)]
+        for node in 1, 2:
+            disk.plugins[node] = old
+            disk.start(node)
+            expect_end(disk, node, "the volume has another size")
+        expect_safe(before == (volumes.copy(1, 2), [disk.file(node, "index").read_bytes()
+                                                    for node in (1, 2)]), "it has changed them")
+        upgrade(disk, 2)
+        shutil.rmtree(disk.dir(1))
+        disk.start(1)
         volumes.verify()
-        volumes.expect_alarms(1, 1, 0)
+        expect_equal("the check", coronet(disk, "replica", "check", "disk").returncode, 0)
+
+
+def upgraded_under_fio(disk, args):
+    """Its blocks have 1 KiB to 64 KiB, and it goes through a node that is not being upgraded."""
+    def fio(node, seed, *options):
+        return subprocess.Popen(
+            ["fio", "--name=disk", "--ioengine=nbd", f"--uri={disk.uri(node)}", "--rw=randwrite",
+             "--bsrange=1k-64k", "--iodepth=8", "--verify=crc32c", "--verify_fatal=1", "--minimal",
+             "--verify_state_save=0", f"--randseed={seed}", *options], stdout=subprocess.PIPE)
+
+    def succeeds(job):
+        out = job.communicate(timeout=120)[0]
+        expect_safe(job.returncode == 0, f"fio: {out[-600:]}")
+
+    start_old(disk, args)
+    for node in NODES:
+        job = fio(node % 3 + 1, node, "--rate=,2m")
+        time.sleep(1.5)
+        upgrade(disk, node)
+        expect(job.poll() is None, "fio has ended before the upgrade")
+        succeeds(job)
+        succeeds(fio(node, node, "--verify_only"))
+        expect_equal("the check", coronet(disk, "replica", "check", "disk").returncode, 0)
+    Volumes(disk).expect_repairs()
+
+
+def an_interrupted_migration_goes_on(disk, args):
+    def places():
+        return [int(mib) for mib in re.findall(r"at MiB (\d+) of", disk.errors(1))]
+
+    with Volumes(disk) as volumes:
+        model = Model(disk, args.build)
+        start_old(disk, args)
+        volumes.write(3, 0, SIZE)
+        volumes.stop(1)
+        model.set("read_mb_per_s", 1, [1])
+        del disk.plugins[1]
+        with open(disk.socket(1) + ".log", "ab") as log:
+            disk.servers[1] = disk.cluster.popen(
+                1, disk.command(1), disk.cluster.nodes[1].kind.load_env(), stderr=log)
+        vsrun.wait_for(lambda: len(places()) > 1, 60, "no progress is logged")
+        disk.kill_servers(1)
+        model.set("read_mb_per_s", None)
+        reached = places()
+        disk.start(1)
+        volumes.verify()
+        expect(places()[len(reached)] >= reached[-1] > 0, f"it has been at MiB {places()}")
+        volumes.expect_repairs()
+
+
+def the_majority_corrects_earlier_damage(disk, args):
+    """Node 1's table vouches for the wrong byte."""
+    with Volumes(disk) as volumes:
+        start_old(disk, args)
+        volumes.write(3, 0, SIZE)
+        volumes.stop(1)
+        with volumes.paths[1].open("r+b") as f:
+            os.pwrite(f.fileno(), b"damaged", 5 * MIB)
+        upgrade(disk, *NODES)
+        volumes.await_content(*NODES)
+        volumes.verify()
+        volumes.expect_repairs(1)
+
+
+def an_outdated_volume_gets_no_hashes(disk, args):
+    """The label of node 2's device shows it."""
+    with Volumes(disk, [2]) as volumes:
+        start_old(disk, args)
+        volumes.write(3, 0, MIB)
+        volumes.stop(2)
+        copies = volumes.copy(2)
+        disk.start(2)
+        volumes.write(3, 0, 2 * MIB)
+        volumes.stop(2)
+        volumes.put_back(copies)
+        upgrade(disk, 1, 2)
+        volumes.verify()
 
 
 def upgraded_from_0_9_0(disk, args):
     """A client with two connections writes through a node of 0.9.0 while another node is upgraded.
     A client of the upgraded node then bars it."""
-    disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
-    disk.start(*NODES)
+    start_old(disk, args)
     for node in NODES:
         earlier = [connect(disk, node % 3 + 1) for _ in range(1 if node == 3 else 2)]
         for step in disk.kill_servers, disk.plugins.pop, disk.start:
@@ -120,7 +190,9 @@ def an_unfenced_disk_is_upgraded(disk, args):
 
 def main():
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
-        upgraded_from_0_9_0, there_and_back, a_new_disk_beside_an_unfenced_node,
+        upgraded_from_0_9_0, upgraded_under_fio, it_refuses_a_table,
+        an_interrupted_migration_goes_on, the_majority_corrects_earlier_damage,
+        an_outdated_volume_gets_no_hashes, a_new_disk_beside_an_unfenced_node,
         an_unfenced_disk_is_upgraded)])
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The volumes, logs, indexes and labels that releases have stored in tests/data/disk open whole,
-without a refill, and the disk is fenced from then on."""
+without a refill or a repair, and the disk is fenced from then on."""
 
 import errno
 import os
@@ -59,7 +59,7 @@ def opens(archive, disk):
         disk.kill_servers(*nodes)
         disk.start(*nodes)
         everywhere(disk, 0, b"today" + content[5:])
-        volumes.expect_alarms(0, 0, 0)
+        volumes.expect_repairs()
         expect(not any(folder.glob("disk*/volume.unknown")), "a volume was set aside")
         disk.kill_servers(*nodes)
 

@@ -12,7 +12,7 @@ from checks import expect
 from nbd_disk import NODES, connect, everywhere, loop_device
 
 MIB = 1 << 20
-ALARM = "is older than `index`"
+ALARM = "is repaired from another node"
 
 
 class Volumes(contextlib.ExitStack):
@@ -42,17 +42,21 @@ class Volumes(contextlib.ExitStack):
     def checkpoint(self, node):
         return int.from_bytes(self.disk.file(node, "index").read_bytes()[:8], "little")
 
-    def stop(self, *nodes):
-        """Kills these nodes' servers, once their checkpoints have all writes so far."""
+    def await_checkpoints(self, *nodes):
+        """Waits until these nodes' checkpoints have all writes so far."""
         def is_stored(node):
             # The second checkpoint from now has begun after now; each connection logs a fence.
             seen[node].add(self.checkpoint(node))
             return len(seen[node]) > 2
 
-        self.verify()
         seen = {node: set() for node in nodes}
         vsrun.wait_for(lambda: connect(self.disk, nodes[0]) and all([is_stored(n) for n in nodes]),
                        60, "no checkpoint is taken")
+
+    def stop(self, *nodes):
+        """Kills these nodes' servers, once their checkpoints have all writes so far."""
+        self.verify()
+        self.await_checkpoints(*nodes)
         self.disk.kill_servers(*nodes)
 
     def copy(self, *nodes):
@@ -76,9 +80,15 @@ class Volumes(contextlib.ExitStack):
 
         vsrun.wait_for(is_trimmed, 120, "the logs are not trimmed")
 
-    def alarms(self):
-        return [self.disk.errors(node).count(ALARM) for node in NODES]
+    def has_content(self, node):
+        """Whether the volume itself has it, which no client has to read for that."""
+        start = MIB if self.paths[node].is_block_device() else 0
+        return self.paths[node].read_bytes().startswith(self.content, start)
 
-    def expect_alarms(self, *counts):
-        """How often each node has logged that its volume is outdated."""
-        expect(self.alarms() == list(counts), f"alarms: {self.alarms()}, expected {counts}")
+    def await_content(self, *nodes):
+        vsrun.wait_for(lambda: all(map(self.has_content, nodes)), 60, "a volume is not repaired")
+
+    def expect_repairs(self, *nodes):
+        """Exactly these nodes have logged a repair."""
+        found = [node for node in NODES if ALARM in self.disk.errors(node)]
+        expect(found == list(nodes), f"repairs on {found}, expected on {nodes}")

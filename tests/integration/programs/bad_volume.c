@@ -3,9 +3,9 @@
  * A faulty medium for the replicated disk's tests, preloaded into nbdkit. `volume` in the directory
  * CORONET_TEST_VOLUME is the file, or leads to it or to a device. It can punch no holes. Symbolic
  * links beside it say what else holds: `bad_sector` is the offset of a sector that is unreadable
- * until it is written, `mb_per_s` limits the writes, `zeros_mb_per_s` those that begin with a
- * zero, and `read_mb_per_s` the reads. With `erase_ms` the real medium is asked to erase after all,
- * which takes so long whatever the length, and adds a byte to the file `erases`.
+ * until it is written, `mb_per_s` limits the writes, and `read_mb_per_s` the reads. With `erase_ms`
+ * the real medium is asked to erase after all, which takes so long whatever the length, and adds a
+ * byte to the file `erases`.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -99,7 +99,6 @@ EXPORT ssize_t pwrite64(int fd, const void *buf, size_t n, off_t offset)
 		(void)unlink(path_of("bad_sector"));
 	}
 	spend_time(fd, (off_t)n, "mb_per_s");
-	spend_time(fd, n != 0 && *(const char *)buf == 0 ? (off_t)n : 0, "zeros_mb_per_s");
 	return syscall(SYS_pwrite64, fd, buf, n, offset);
 }
 

@@ -98,10 +98,13 @@ def examples(args):
 
 
 def sparse_volume(disk, args):
-    """A bit flips in data, and one in what is a hole on the other nodes."""
+    """A bit flips in data, and one in what is a hole on the other nodes. That node runs 0.9.0,
+    which has no table to notice it."""
     def compare(*expected):
         check(args, disk.cluster, *expected, group="disk")
 
+    disk.plugins[2] = nbd_disk.released_plugin(disk, args)
+    disk.start(*nbd_disk.NODES)
     client = Client(disk.socket(1))
     client.write(700 * MIB, b"x" * 4096)
     for node in nbd_disk.NODES:
@@ -118,6 +121,7 @@ def sparse_volume(disk, args):
     compare(1, "1: equal", "2: DIFFERS", "in part 700 and 1 more", "3: equal")
     disk.kill_servers(2)
     shutil.rmtree(disk.dir(2))
+    del disk.plugins[2]
     disk.start(2)
     compare(0, "are equal")
     Client(disk.socket(2)).expect(700 * MIB, b"x" * 4096)
@@ -126,4 +130,4 @@ def sparse_volume(disk, args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         *((part.__name__, part) for part in (repair, omissions, examples)),
-        nbd_disk.part(sparse_volume, "64G")])
+        nbd_disk.part(sparse_volume, "64G", ())])

@@ -49,8 +49,5 @@ test('apps_serve', executable('test_serve', 'test_serve.c', coronet_pages, coron
 test('disk_record', executable('test_disk_record', 'test_disk_record.c',
   '../../../apps/disk/record.c', include_directories: root_inc, dependencies: dep_unit),
   suite: 'unit')
-test('disk_witness', executable('test_disk_witness', 'test_disk_witness.c',
-  '../../../apps/disk/witness.c', include_directories: root_inc, dependencies: dep_unit),
-  suite: 'unit')
 test('apps_activity', executable('test_activity', 'test_activity.c',
   dependencies: [dep_unit, dep_coronet_serve]), suite: 'unit')

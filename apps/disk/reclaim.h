@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tells the medium about erased blocks, in short steps, so that it frees or reserves their space.
+ * That is only advice: the table decides what a block reads as. The owner is whoever holds
+ * cn_table_lock.
+ */
+#ifndef CN_DISK_RECLAIM_H
+#define CN_DISK_RECLAIM_H
+
+#include "apps/disk/table.h"
+
+/** Takes one step; the medium works without the lock. @return false: none is due @role any */
+bool cn_reclaim_step(void);
+
+/** There may be more to free. @role owner */
+void cn_reclaim_wake(void);
+
+/** Waits, without the lock, until no step erases any of these blocks. @role owner */
+void cn_reclaim_await(uint64_t block, uint64_t end);
+
+#endif

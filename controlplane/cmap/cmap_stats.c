@@ -10,13 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/**
- * Values stay for a multiple of the time that their refresh has taken, within these bounds. With a
- * fixed time, a reader of all keys on a busy host would have all of them computed for each.
- */
-#define FRESH_FACTOR 8u
-#define FRESH_LEAST  CN_MS(1)
-#define FRESH_MOST   CN_MS(100)
+/** Values are this old at most when they are read. */
+#define FRESH CN_MS(1)
 /** What is written to clear something. */
 #define CLEAR "stats.clear."
 
@@ -26,7 +21,7 @@ struct cn_cmap_stats {
 	struct cn_map *inner; /**< of the store */
 	const struct cn_cmap_stats_ops *ops;
 	void *env;
-	cn_ns fresh_until;
+	cn_ns at; /**< when it was brought up to date */
 	bool busy;
 	bool tracked;    /**< a key has ever been */
 	bool unobserved; /**< this refresh is for nobody */
@@ -38,27 +33,24 @@ static struct cn_cmap_stats *of(struct cn_map *m)
 }
 
 /** A tracker that reads while it is told of a change reads what there is. */
-static void refresh(struct cn_cmap_stats *s)
+static void refresh(struct cn_cmap_stats *s, cn_ns age)
 {
-	const cn_ns began = s->ops->now(s->env);
-	cn_ns now;
+	cn_ns now = s->ops->now(s->env);
 
-	if (s->busy || began < s->fresh_until) {
+	if (s->busy || (s->at != 0 && now - s->at < age)) {
 		return;
 	}
 	s->busy = true;
 	s->ops->refresh(s->env, s->inner);
 	s->busy = false;
-	now = s->ops->now(s->env);
-	s->fresh_until =
-		now + cn_ns_min(CN_MAX(FRESH_FACTOR * (now - began), FRESH_LEAST), FRESH_MOST);
+	s->at = now;
 }
 
 static int op_get(struct cn_map *m, const char *key, struct cn_map_value *ret)
 {
 	struct cn_cmap_stats *s = of(m);
 
-	refresh(s);
+	refresh(s, FRESH);
 	return s->inner->ops->get(s->inner, key, ret);
 }
 
@@ -73,9 +65,9 @@ static int op_set(struct cn_map *m, const char *key, const struct cn_map_value *
 	if (strncmp(key, CLEAR, sizeof CLEAR - 1) != 0) {
 		return -EACCES;
 	}
-	refresh(s); /* keys that nobody has read yet are cleared too */
+	refresh(s, FRESH); /* keys that nobody has read yet are cleared too */
 	rc = s->ops->clear(s->env, key + sizeof CLEAR - 1);
-	s->fresh_until = 0;
+	s->at = 0;
 	return rc;
 }
 
@@ -100,7 +92,7 @@ static const char *op_next(
 	struct cn_cmap_stats *s = of(m);
 
 	if (after == NULL) {
-		refresh(s);
+		refresh(s, FRESH);
 	}
 	return s->inner->ops->next(s->inner, prefix, after, ret);
 }
@@ -114,7 +106,7 @@ static int op_track(struct cn_map *m, const struct cn_map_track *t, uint64_t *re
 		return -ENOTSUP;
 	}
 	s->tracked = true;
-	refresh(s);
+	refresh(s, FRESH);
 	return s->inner->ops->track(s->inner, t, ret);
 }
 
@@ -214,8 +206,8 @@ struct cn_map *cn_cmap_stats_map(struct cn_cmap_stats *s)
 void cn_cmap_stats_poll(struct cn_cmap_stats *s)
 {
 	s->unobserved = !s->tracked;
-	refresh(s);
-	s->fresh_until = s->unobserved ? 0 : s->fresh_until;
+	refresh(s, FRESH);
+	s->at = s->unobserved ? 0 : s->at;
 	s->unobserved = false;
 }
 

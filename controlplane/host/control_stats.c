@@ -536,8 +536,7 @@ static int clear(void *env, const char *what)
 
 static cn_ns clock_now(void *env)
 {
-	(void)env;
-	return cn_clock_now(); /* the loop's time stands still during a refresh */
+	return ((const struct cn_control *)env)->now;
 }
 
 const struct cn_cmap_stats_ops cn_control_stats_ops = {

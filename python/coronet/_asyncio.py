@@ -136,6 +136,7 @@ class AsyncClient(BaseClient):
         core = self._core
         core.handle.check_process()
         if self._senders or core.send(call, data) is None:
+            call.has_waited = True
             self._senders[turn := asyncio.Event()] = None
             try:
                 await _wait(lambda: core.send(call, data)

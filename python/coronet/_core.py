@@ -80,6 +80,7 @@ class Call:
     reply: Reply | None = None  # the first
     done: Done | None = None
     is_abandoned: bool = False
+    has_waited: bool = False  # to be sent
 
 
 class Core:
@@ -109,7 +110,10 @@ class Core:
         self._check()
         if not self.takes_calls:
             raise Closed("the client is being closed")
+        if call.has_waited:  # its greenlet or task may have woken in a child of fork()
+            self.handle.check_process()
         number = self.handle.send(data, call.is_query)
+        call.has_waited = not number
         if number:
             call.number = number
             self._open[call.is_query, number] = call
@@ -198,15 +202,15 @@ class Core:
                 call.wake()
 
     def poll(self, survives_fork: bool = True) -> bool:
-        """Handles a batch of events, and one more if there were any. That one is mostly empty, and
-        the caller can wake the program and go to sleep without competing with it for the GIL.
+        """Handles a batch of events, and one more unless replies wait for receive(). That one is
+        mostly empty, so the caller can sleep without competing with the program for the GIL.
         Returns whether to call it again before waiting."""
         if self.error:
             return False
         try:
             if survives_fork:  # the caller does, unlike a thread
                 self.handle.check_process()
-            return self._poll_batch() and self._poll_batch()
+            return self._poll_batch() and (bool(self._unread) or self._poll_batch())
         except Error as error:
             self._end(error)
             return False

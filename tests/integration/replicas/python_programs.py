@@ -311,5 +311,31 @@ def greenlets(pid):
     connect(name="green").close()
 
 
+def greenlet_waits_at_fork():
+    """A greenlet that waits for room is woken together with one that forks. It must not send on
+    the parent's connection from the child."""
+    from gevent import monkey, sleep, spawn
+    monkey.patch_all()
+    client, parent = connect(), os.getpid()
+
+    def upload():
+        with contextlib.suppress(package().Closed):
+            for _ in range(150):
+                client.submit(bytes(60000))
+                if os.getpid() != parent:
+                    os._exit(1)
+
+    for _ in range(4):
+        first, uploading = client.submit(bytes(120000)), spawn(upload)
+        first.result()
+        if (child := os.fork()) == 0:
+            sleep(0.1)
+            os._exit(0)
+        expect_equal("the child's status", os.waitpid(child, 0)[1], 0)
+        uploading.get()
+        client.call(b"")
+    client.close()
+
+
 if __name__ == "__main__":
     globals()[sys.argv[1]](*sys.argv[4:])

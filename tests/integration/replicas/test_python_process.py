@@ -56,6 +56,7 @@ def forks(g):
 
 def gevent(g):
     run(g, "greenlets", replica(g))
+    run(g, "greenlet_waits_at_fork")
 
 
 def unanswered_query(g):

@@ -17,7 +17,6 @@
 static struct cn_cmap_stats *stats;
 static struct cn_map *m;
 static cn_ns now;
-static cn_ns refresh_time;
 static uint64_t counter;
 static bool client;
 static char cleared[32];
@@ -28,7 +27,6 @@ static void refresh(void *env, struct cn_map *map)
 {
 	(void)env;
 	assert_int_equal(cn_map_set_u64(map, "stats.srp.count", counter), 0);
-	now += refresh_time;
 	observed = cn_cmap_stats_is_observed(stats);
 	if (client) {
 		assert_int_equal(cn_map_set_u64(map, "stats.ipcs.x", 1), 0);
@@ -57,7 +55,6 @@ static int setup(void **state)
 {
 	(void)state;
 	now = CN_SEC(1);
-	refresh_time = 0;
 	counter = 5;
 	client = false;
 	n_told = 0;
@@ -91,25 +88,6 @@ static void stats_get__time_passes__values_of_now(void **state)
 	now += CN_MS(2);
 	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 6);
 	assert_string_equal(m->ops->next(m, "stats.", NULL, NULL), "stats.srp.count");
-}
-
-static void stats_get__a_refresh_is_slow__it_takes_a_small_part_of_the_time(void **state)
-{
-	const cn_ns began = now;
-
-	(void)state;
-	refresh_time = CN_MS(5);
-	for (uint32_t i = 0; i < 1000; i++) {
-		assert_true(cn_map_u64(m, "stats.srp.count", 0) == 5);
-		now += CN_MS(2);
-	}
-	assert_in_range(now - began, CN_MS(2000), CN_MS(2300));
-	refresh_time = CN_SEC(10); /* the host stands still once */
-	now += CN_MS(100);
-	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 5);
-	counter = 6;
-	now += CN_MS(100);
-	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 6);
 }
 
 static void stats_poll__no_tracker__unobserved_until_read_or_cleared(void **state)
@@ -176,7 +154,6 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		CASE(stats_get__time_passes__values_of_now),
-		CASE(stats_get__a_refresh_is_slow__it_takes_a_small_part_of_the_time),
 		CASE(stats_poll__no_tracker__unobserved_until_read_or_cleared),
 		CASE(stats_set__only_clearing__the_rest_is_refused),
 		CASE(stats_track__prefix_and_key__told_when_looked_at),

@@ -12,6 +12,8 @@
 
 /** Values are this old at most when they are read. */
 #define FRESH CN_MS(1)
+/** The key just listed may be older, or each key of a listing would have all computed. */
+#define FRESH_LISTED CN_MS(100)
 /** What is written to clear something. */
 #define CLEAR "stats.clear."
 
@@ -21,7 +23,8 @@ struct cn_cmap_stats {
 	struct cn_map *inner; /**< of the store */
 	const struct cn_cmap_stats_ops *ops;
 	void *env;
-	cn_ns at; /**< when it was brought up to date */
+	cn_ns at;                        /**< when it was brought up to date */
+	char listed[CN_MAP_KEY_MAX + 1]; /**< the key that next() has returned last */
 	bool busy;
 	bool tracked;    /**< a key has ever been */
 	bool unobserved; /**< this refresh is for nobody */
@@ -50,7 +53,7 @@ static int op_get(struct cn_map *m, const char *key, struct cn_map_value *ret)
 {
 	struct cn_cmap_stats *s = of(m);
 
-	refresh(s, FRESH);
+	refresh(s, strcmp(key, s->listed) == 0 ? FRESH_LISTED : FRESH);
 	return s->inner->ops->get(s->inner, key, ret);
 }
 
@@ -90,11 +93,14 @@ static const char *op_next(
 	struct cn_map *m, const char *prefix, const char *after, struct cn_map_value *ret)
 {
 	struct cn_cmap_stats *s = of(m);
+	const char *key;
 
 	if (after == NULL) {
 		refresh(s, FRESH);
 	}
-	return s->inner->ops->next(s->inner, prefix, after, ret);
+	key = s->inner->ops->next(s->inner, prefix, after, ret);
+	(void)strcpy(s->listed, key != NULL ? key : ""); /* the map has no longer keys */
+	return key;
 }
 
 static int op_track(struct cn_map *m, const struct cn_map_track *t, uint64_t *ret)

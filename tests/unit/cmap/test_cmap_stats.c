@@ -90,6 +90,21 @@ static void stats_get__time_passes__values_of_now(void **state)
 	assert_string_equal(m->ops->next(m, "stats.", NULL, NULL), "stats.srp.count");
 }
 
+static void stats_get__the_key_just_listed__not_computed_again(void **state)
+{
+	(void)state;
+	assert_string_equal(m->ops->next(m, "stats.", NULL, NULL), "stats.srp.count");
+	counter = 6;
+	now += CN_MS(2);
+	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 5);
+	now += CN_MS(100);
+	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 6);
+	assert_null(m->ops->next(m, "stats.", "stats.srp.count", NULL));
+	counter = 7;
+	now += CN_MS(2);
+	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 7);
+}
+
 static void stats_poll__no_tracker__unobserved_until_read_or_cleared(void **state)
 {
 	(void)state;
@@ -154,6 +169,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		CASE(stats_get__time_passes__values_of_now),
+		CASE(stats_get__the_key_just_listed__not_computed_again),
 		CASE(stats_poll__no_tracker__unobserved_until_read_or_cleared),
 		CASE(stats_set__only_clearing__the_rest_is_refused),
 		CASE(stats_track__prefix_and_key__told_when_looked_at),

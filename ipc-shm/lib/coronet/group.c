@@ -323,6 +323,7 @@ CN_PUBLIC cs_error_t coronet_fd(coronet_group_t group, int *fd)
 	g->watched = true;
 	*fd = g->epfd;
 	/* The caller's last poll may have been the empty one after which it sleeps. */
+	(void)layer_is_busy(g);
 	(void)arm(g, false); /* if there is work, the descriptor is readable */
 	return CS_OK;
 }

@@ -231,7 +231,14 @@ static bool arm(struct cn_replica_base *base)
 		r->listener->poll_at = 0; /* a new connection may end the sleep */
 	}
 	cn_alarm_set(&r->alarm, r->tick_at);
-	return cn_disk_thread_arm(r->disk);
+	if (cn_disk_thread_arm(r->disk)) {
+		return true;
+	}
+	if (base->group->watched) {
+		cn_disk_thread_wake(
+			r->disk); /* coronet_fd() cannot tell its caller to poll again */
+	}
+	return false;
 }
 
 static void detach(struct cn_replica_base *r)
@@ -340,14 +347,14 @@ cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint64_t *ret_numb
 
 cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
 {
-	((struct replica *)r)->tick_at = 0; /* a snapshot may wait for it */
+	((struct replica *)r)->ticked_at = 0; /* a snapshot may wait for it */
 	return cn_durable_stored(protocol_of(r), index);
 }
 
 void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len)
 {
 	cn_durable_retain(protocol_of(r), len);
-	((struct replica *)r)->tick_at = 0;
+	((struct replica *)r)->ticked_at = 0;
 }
 
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r)

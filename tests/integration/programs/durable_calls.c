@@ -389,6 +389,24 @@ static void unused_port(void)
 	EXPECT(close(client), 0);
 }
 
+static void repeated_setting_ends_no_sleep(void)
+{
+	struct coronet_replica_config config = good;
+	unsigned n_timeouts = 0;
+
+	config.directory = "sleeps";
+	begin("sleeps", config);
+	for (unsigned i = 0; i < 50; i++) {
+		for (size_t n = 1; n != 0;) {
+			EXPECT(coronet_replica_poll(group, 0, &n), CS_OK);
+		}
+		EXPECT(coronet_replica_retain(group, 1 << 20), CS_OK);
+		n_timeouts += coronet_wait(group, 1) == CS_ERR_TIMEOUT;
+	}
+	EXPECT(n_timeouts != 0, true);
+	EXPECT(coronet_leave(group), CS_OK);
+}
+
 int main(int argc, char **argv)
 {
 	EXPECT(argc == 2 && chdir(argv[1]) == 0, true);
@@ -399,6 +417,7 @@ int main(int argc, char **argv)
 	appends_in("disk", "disk");
 	appends_in("memory", "/dev/shm/memory");
 	unused_port();
+	repeated_setting_ends_no_sleep();
 	busy_polling(SCHED_OTHER, true);
 	busy_polling(SCHED_BATCH, false);
 	printf("%u checks of the calls\n", n_checks);

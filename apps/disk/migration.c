@@ -48,7 +48,7 @@ static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, 
 {
 	const uint64_t end = cn_volume_n_blocks();
 
-	for (uint64_t due_ms = 0;; block += CN_READ_BLOCKS_MAX) {
+	for (uint64_t due_ms = 0, hole = 0, n;; block += n) {
 		block = cn_table_find(block, cn_volume_next_data(block), CN_BLOCK_NONZERO);
 		if (block >= end) {
 			break;
@@ -61,7 +61,9 @@ static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, 
 				cn_settings.dir, block * CN_BLOCK_LEN >> 20, cn_volume_size >> 20);
 			due_ms = cn_disk_now_ms() + PROGRESS_MS;
 		}
-		hash_blocks(block, cn_disk_min(end - block, CN_READ_BLOCKS_MAX), keeps_table);
+		hole = hole > block ? hole : cn_disk_max(cn_volume_next_hole(block), block + 1);
+		n = cn_disk_min(hole - block, CN_READ_BLOCKS_MAX);
+		hash_blocks(block, n, keeps_table);
 	}
 	store_progress(checkpoint, UINT64_MAX);
 }

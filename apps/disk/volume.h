@@ -79,6 +79,9 @@ uint64_t cn_volume_erase_unit(void);
 /** @return the first block from this one on that is no hole, or else the disk's end @role any */
 uint64_t cn_volume_next_data(uint64_t block);
 
+/** @return the end of the blocks from this one on that are no hole @role any */
+uint64_t cn_volume_next_hole(uint64_t block);
+
 /** @return true if the file system is too full to fill any hole @role any */
 bool cn_volume_is_nearly_full(void);
 

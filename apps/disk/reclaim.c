@@ -5,10 +5,6 @@
 #include "apps/disk/freeze.h"
 #include "apps/disk/repair.h"
 
-/* A write may have to wait for a step, which is longest on a fragmented file [blocks]. */
-#define FILE_STEP   256u
-#define DEVICE_STEP 2048u
-
 static struct reclaim {
 	uint64_t next; /**< block of the present sweep */
 	bool is_woken; /**< another sweep has to follow */
@@ -29,9 +25,8 @@ void cn_reclaim_await(uint64_t block, uint64_t end)
 }
 
 /** Erases the whole units of the medium in a step's worth of equal entries. */
-static void erase_run(uint64_t block, uint64_t next_data)
+static void erase_run(uint64_t block, uint64_t next_data, uint64_t step)
 {
-	const uint64_t step = cn_settings.device != NULL ? DEVICE_STEP : FILE_STEP;
 	const uint64_t unit = cn_volume_erase_unit();
 	const bool reserves = cn_table_get(block) & CN_BLOCK_RESERVES;
 	/* A hole is freed at once, however long it is. It may have reserved space. */
@@ -61,7 +56,7 @@ static void erase_run(uint64_t block, uint64_t next_data)
 }
 
 /** Nothing is freed before the replica is ready: the volume may be an image that is refused. */
-bool cn_reclaim_step(void)
+bool cn_reclaim_step(uint64_t step)
 {
 	uint64_t block;
 	uint64_t next_data;
@@ -80,7 +75,7 @@ bool cn_reclaim_step(void)
 	next_data = cn_volume_next_data(block);
 	pthread_mutex_lock(&cn_table_lock);
 	if (cn_repair_is_current() && (cn_table_get(block) & CN_BLOCK_UNFREED)) {
-		erase_run(block, cn_disk_max(block, next_data));
+		erase_run(block, cn_disk_max(block, next_data), step);
 	}
 	pthread_mutex_unlock(&cn_table_lock);
 	return true;

@@ -9,8 +9,14 @@
 
 #include "apps/disk/table.h"
 
-/** Takes one step; the medium works without the lock. @return false: none is due @role any */
-bool cn_reclaim_step(void);
+/**
+ * Erases up to so many blocks of data, and the hole before them. The medium works without the lock.
+ *
+ * @param step a power of two
+ * @return false: nothing is due
+ * @role any
+ */
+bool cn_reclaim_step(uint64_t step);
 
 /** There may be more to free. @role owner */
 void cn_reclaim_wake(void);

@@ -12,7 +12,11 @@
 #include <unistd.h>
 
 #define REPAIR_SUFFIX ".repair"
-#define IDLE_MS       100u
+/* The longest steps of erasing [blocks]. One that takes over STEP_MS is halved, down to a 16th. */
+#define FILE_STEP_MAX 256u
+#define DEVICE_STEP_MAX 4096u
+#define STEP_MS 50u
+#define IDLE_MS         100u
 /** A message waits so long until this node has applied the sender's index [ms]. */
 #define CATCH_UP_MS 500u
 
@@ -24,13 +28,18 @@ static int demand_fd;
 static pthread_mutex_t turn_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t has_ticked = PTHREAD_COND_INITIALIZER;
 
-/** A step blocks the writes to its file, so as long a pause follows it. */
+/** A step blocks the writes to its file, so it is short, and as long a pause follows it. */
 static void *reclaim_space(void *arg)
 {
-	while (keeps_up) {
-		const uint64_t began_ms = cn_disk_now_ms();
-		const uint64_t pause_ms = cn_reclaim_step() ? cn_disk_now_ms() - began_ms : IDLE_MS;
+	const uint64_t most = cn_settings.device != NULL ? DEVICE_STEP_MAX : FILE_STEP_MAX;
 
+	for (uint64_t step = most / 16; keeps_up;) {
+		const uint64_t began_ms = cn_disk_now_ms();
+		const uint64_t pause_ms =
+			cn_reclaim_step(step) ? cn_disk_now_ms() - began_ms : IDLE_MS;
+
+		step = pause_ms > STEP_MS ? cn_disk_max(step / 2, most / 16)
+					  : cn_disk_min(2 * step, most);
 		(void)usleep((useconds_t)cn_disk_min(pause_ms, 1000) * 1000 + 1);
 	}
 	return arg;

@@ -16,7 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define N_STEPS    400u
+#define N_STEPS    300u
+#define ERASE_STEP 256u
 #define ROUNDS_MAX 20000u
 #define FOR_NODES(node) \
 	for (struct cn_disk_node * (node) = w->nodes; (node) < w->nodes + w->n_nodes; (node)++)
@@ -137,9 +138,15 @@ static void read_spot(struct cn_disk_node *node, struct cn_frozen *view, uint32_
 
 static void use_backup(struct cn_disk_node *node, uint32_t spot)
 {
-	if (node->has_backup && cn_draw(8) != 0) {
+	if (node->has_backup && cn_draw(3) != 0) {
 		read_spot(node, &node->backup, spot, cn_draw(2) * cn_draw(CN_SPOT_LEN));
 	} else if (node->has_backup) {
+		cn_node_apply(node, CN_LOG_MAX);
+		for (uint32_t i = 0; i < 100 && node->code->cn_reclaim_step(ERASE_STEP); i++) {
+		}
+		for (uint32_t i = 0; i < CN_N_SPOTS && node->has_backup; i++) {
+			read_spot(node, &node->backup, i, 0);
+		}
 		cn_node_end_backup(node);
 	} else {
 		cn_node_apply(node, CN_LOG_MAX);
@@ -183,6 +190,56 @@ static void damage(struct cn_disk_node *node, uint32_t spot)
 	}
 }
 
+/** One block is damaged on several nodes, and parts of it are written while it is repaired. */
+static void damage_busy_block(struct cn_disk_node *reader, uint32_t spot)
+{
+	const uint64_t at = cn_world_spot(spot) + cn_draw(4) * CN_BLOCK_LEN;
+	uint64_t word = cn_rng_u64(&w->rng);
+	struct cn_record part = {
+		.kind = CN_RECORD_WRITE, .offset = at, .len = sizeof word, .data = &word};
+
+	cn_world_commit(part);
+	FOR_NODES(node)
+	{
+		cn_node_apply(node, CN_LOG_MAX);
+		take_checkpoint(node);
+		if (!node->medium.is_off &&
+			cn_world_may_harm(node, CN_FILE_VOLUME, at / CN_BLOCK_LEN) &&
+			cn_draw(4) != 0) {
+			put_bytes(node->medium.fds[CN_FILE_VOLUME], "damage", 6, at + 4000);
+			w->marks[CN_MARK_DAMAGED_VOLUMES]++;
+		}
+	}
+	for (uint64_t n = cn_draw(3) * 8; n != 0; n--) {
+		if (cn_draw(2) == 0) {
+			word = cn_rng_u64(&w->rng);
+			part.offset = at + cn_draw(3000);
+			cn_world_commit(part);
+		}
+		cn_node_apply(reader, CN_LOG_MAX);
+		cn_node_repair(&w->nodes[cn_draw(w->n_nodes)]);
+	}
+	read_spot(reader, NULL, spot, 0);
+}
+
+/** A part of a block is written again during its checkpoint, and the next one may be cut short. */
+static void checkpoint_busy_block(struct cn_disk_node *node, uint32_t spot)
+{
+	for (uint32_t i = 0; i < 2; i++) {
+		const uint64_t word = cn_rng_u64(&w->rng);
+
+		cn_node_apply(node, CN_LOG_MAX);
+		cn_world_commit((struct cn_record){.kind = CN_RECORD_WRITE,
+			.offset = cn_world_spot(spot) + cn_draw(4000),
+			.len = sizeof word,
+			.data = &word});
+	}
+	w->n_yields = 1;
+	take_checkpoint(node);
+	node->medium.n_steps = 1 + (uint32_t)cn_draw(20);
+	take_checkpoint(node);
+}
+
 /** The donor goes on applying while it is read. The receiver may lose its power halfway. */
 static void refill(struct cn_disk_node *node, struct cn_disk_node *donor)
 {
@@ -224,7 +281,9 @@ static void take_step(struct cn_disk_node *node)
 
 	w->now_ms += cn_draw(200);
 	w->n_yields = what >= 70 ? (uint32_t)cn_draw(4) : 0;
-	if (what < 25) {
+	if (what < 1) {
+		checkpoint_busy_block(node, spot);
+	} else if (what < 25) {
 		cn_world_commit_any();
 	} else if (what < 40) {
 		cn_node_apply(node, 1 + cn_draw(12));
@@ -232,6 +291,8 @@ static void take_step(struct cn_disk_node *node)
 		read_spot(node, NULL, spot, cn_draw(2) * cn_draw(CN_SPOT_LEN));
 	} else if (what < 53) {
 		use_backup(node, spot);
+	} else if (what < 54) {
+		damage_busy_block(node, spot);
 	} else if (what < 63) {
 		damage(node, spot);
 	} else if (what < 67) {
@@ -246,8 +307,8 @@ static void take_step(struct cn_disk_node *node)
 	} else if (what < 80) {
 		take_checkpoint(node);
 	} else if (what < 88) {
-		for (uint64_t n = cn_draw(8); n != 0 && cn_node_enter(node)->cn_reclaim_step();
-			n--) {
+		for (uint64_t n = cn_draw(8);
+			n != 0 && cn_node_enter(node)->cn_reclaim_step(ERASE_STEP); n--) {
 		}
 	} else {
 		cn_node_repair(node);
@@ -331,7 +392,7 @@ static void check_space(struct cn_disk_node *node)
 	static uint8_t found[CN_SPOT_LEN];
 
 	take_checkpoint(node);
-	while (node->code->cn_reclaim_step()) {
+	while (node->code->cn_reclaim_step(ERASE_STEP)) {
 		if (node->code->cn_blocks_load() >= 50) {
 			take_checkpoint(node);
 		}

@@ -13,9 +13,9 @@
 
 #define REPAIR_SUFFIX ".repair"
 /* The longest steps of erasing [blocks]. One that takes over STEP_MS is halved, down to a 16th. */
-#define FILE_STEP_MAX 256u
+#define FILE_STEP_MAX   256u
 #define DEVICE_STEP_MAX 4096u
-#define STEP_MS 50u
+#define STEP_MS         50u
 #define IDLE_MS         100u
 /** A message waits so long until this node has applied the sender's index [ms]. */
 #define CATCH_UP_MS 500u

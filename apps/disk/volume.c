@@ -144,7 +144,9 @@ uint64_t cn_volume_next_data(uint64_t block)
 
 uint64_t cn_volume_next_hole(uint64_t block)
 {
-	return cn_blocks_up_to(is_device() ? cn_volume_size : cn_disk_seek(volume_fd, block * CN_BLOCK_LEN, SEEK_HOLE, cn_volume_size));
+	return cn_blocks_up_to(is_device() ? cn_volume_size
+					   : cn_disk_seek(volume_fd, block * CN_BLOCK_LEN,
+						     SEEK_HOLE, cn_volume_size));
 }
 
 /** @return true if the medium shows anything but zeros */

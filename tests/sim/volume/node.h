@@ -10,21 +10,15 @@
 #include "apps/disk/reclaim.h"
 #include "apps/disk/repair.h"
 
-#define CN_NODE_SYMBOLS(X)                                                                     \
-	X(cn_settings)                                                                         \
-	X(cn_copy)                                                                             \
-	X(cn_table_lock)                                                                       \
-	X(cn_copy_open)                                                                        \
-	X(cn_copy_apply)                                                                       \
-	X(cn_copy_seal)                                                                        \
-	X(cn_copy_restored)                                                                    \
-	X(cn_blocks_commit)                                                                    \
-	X(cn_blocks_load)                                                                      \
-	X(cn_blocks_read) X(cn_blocks_next_data) X(cn_blocks_next_hole) X(cn_freeze_begin)     \
-		X(cn_freeze_end) X(cn_reclaim_step) X(cn_repair_init) X(cn_repair_set_current) \
-			X(cn_repair_set_peers) X(cn_repair_tick) X(cn_repair_is_early)         \
-				X(cn_repair_receive) X(cn_repair_demand) X(cn_repair_outcome)  \
-					X(cn_repair_report)
+/* clang-format off */
+#define CN_NODE_SYMBOLS(X) \
+	X(cn_settings) X(cn_copy) X(cn_table_lock) X(cn_copy_open) X(cn_copy_apply) \
+	X(cn_copy_seal) X(cn_copy_restored) X(cn_blocks_commit) X(cn_blocks_load) \
+	X(cn_blocks_read) X(cn_blocks_next_data) X(cn_blocks_next_hole) X(cn_freeze_begin) \
+	X(cn_freeze_end) X(cn_reclaim_step) X(cn_repair_init) X(cn_repair_set_current) \
+	X(cn_repair_set_peers) X(cn_repair_tick) X(cn_repair_is_early) X(cn_repair_receive) \
+	X(cn_repair_demand) X(cn_repair_outcome) X(cn_repair_report)
+/* clang-format on */
 
 /** What the module exports, under the name cn_node_code. */
 struct cn_node_code {

@@ -3,6 +3,7 @@
 #include "apps/disk/connection.h"
 
 #include "apps/disk/condition.h"
+#include "apps/disk/reclaim.h"
 #include "apps/disk/server.h"
 #include "apps/disk/upkeep.h"
 
@@ -28,6 +29,8 @@
 #define WAIT_REPORT_MS 5000u
 /** A read asks so often for a block while some node does not answer. */
 #define REPAIR_PAUSE_NS 100000000u
+/** A read waits so long for a node that can repair at all. */
+#define ALONE_NS UINT64_C(3000000000)
 
 struct request {
 	struct cn_connection *client;
@@ -398,7 +401,7 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 
 	/* The nodes fill up together, and a committed write that none can store would end all. */
 	if ((range.data != NULL || range.kind == CN_RECORD_ALLOCATE) &&
-		!cn_volume_has_space(range.offset, range.len)) {
+		!cn_reclaim_room(range.offset, range.len, false)) {
 		nbdkit_error("%s: a write is refused, since the file system is nearly full; free "
 			     "space, or trim the disk",
 			cn_settings.dir);
@@ -451,12 +454,28 @@ static int begin_reading(
 	return rc;
 }
 
-/** Has a damaged block repaired. @return 0: read it again */
-static int await_repair(const struct cn_reading *how, uint64_t offset)
+/**
+ * Has a damaged block repaired. Each try of a live read follows a barrier, so a majority runs. If
+ * none of it repairs, a client is better served by those nodes than by waiting here.
+ *
+ * @param n_alone counts this read's tries in a row without a peer
+ * @return 0: read it again
+ */
+static int await_repair(const struct cn_reading *how, uint64_t offset, unsigned *n_alone)
 {
 	const enum cn_repair_outcome outcome =
 		how->is_beyond_repair ? CN_REPAIR_LOST : cn_upkeep_repair(offset / CN_BLOCK_LEN);
 
+	*n_alone = outcome == CN_REPAIR_UNANSWERED && how->view == NULL && !cn_repair_has_peers()
+			   ? *n_alone + 1
+			   : 0;
+	if (*n_alone > ALONE_NS / REPAIR_PAUSE_NS) {
+		cn_disk_exit(CN_EXIT_FAILED,
+			"cannot read byte %" PRIu64
+			" of the disk, and no other node has a table to "
+			"repair it from; move the clients, and upgrade those nodes",
+			offset);
+	}
 	if (outcome == CN_REPAIR_LOST) {
 		nbdkit_error("%s: a read fails at byte %" PRIu64 ", since %s", cn_settings.dir,
 			offset,
@@ -474,6 +493,7 @@ int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, ui
 {
 	struct cn_reading how = {.view = client->is_frozen ? &client->frozen : NULL};
 	uint64_t n_setbacks;
+	unsigned n_alone = 0;
 	int rc = 0;
 
 	for (size_t done = 0, n; rc == 0 && done < len;) {
@@ -481,7 +501,7 @@ int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, ui
 		n = rc == 0 ? cn_blocks_read(&how, (uint8_t *)buf + done, len - done, offset + done)
 			    : 0;
 		if (rc == 0 && cn_nbd_server_count_setbacks() == n_setbacks && (done += n) < len) {
-			rc = await_repair(&how, offset + done);
+			rc = await_repair(&how, offset + done, &n_alone);
 		}
 	}
 	return rc;

@@ -7,7 +7,6 @@
 #include "apps/disk/repair.h"
 #include "apps/disk/staleness.h"
 
-#include <endian.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -22,17 +21,6 @@ static struct snapshot {
 	struct cn_disk_state state; /**< its size is 0 once it is sent */
 	uint64_t offset, end;
 } snapshot;
-
-static uint64_t hash_words(uint64_t sum, const uint64_t *words, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		sum = (sum + le64toh(words[i])) * 0x9E3779B97F4A7C15u;
-		sum ^= sum >> 29;
-		sum *= 0xBF58476D1CE4E5B9u;
-		sum ^= sum >> 32;
-	}
-	return sum;
-}
 
 /**
  * A start does not trust data without a checkpoint, so `index` stays as it is until the first
@@ -91,6 +79,16 @@ static void follow_size(void)
 	cn_copy.is_clipped = false;
 }
 
+/** The writer has counted on the space of earlier trims. The caller has locked the table. */
+static void make_room(const struct cn_record *record)
+{
+	if (record->data != NULL && cn_reclaim_may_be_due()) {
+		pthread_mutex_unlock(&cn_table_lock);
+		(void)cn_reclaim_room(record->offset, record->len, true); /* the reserve remains */
+		pthread_mutex_lock(&cn_table_lock);
+	}
+}
+
 enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 {
 	enum cn_record_verdict verdict = CN_RECORD_INVALID;
@@ -105,6 +103,7 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 		follow_size();
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
 		written = clip(record);
+		make_room(&written);
 		cn_blocks_apply(&written);
 		cn_staleness_note_write(record.client, record.offset, record.len);
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_CONNECT_EXCLUSIVE &&
@@ -307,7 +306,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 		return false;
 	}
 	memset((uint8_t *)words + len, 0, PART_LEN - len);
-	*ret = hash_words(size, words, PART_LEN / sizeof *words);
+	*ret = cn_disk_hash_words(size, words, PART_LEN / sizeof *words);
 	*ret_next = next < size ? next / PART_LEN : 0;
 	return true;
 }

@@ -35,19 +35,25 @@ struct cn_index cn_index_open(int fd)
 	cn_record_copy_words(&stored, bytes, sizeof stored);
 	if (stored.magic != INDEX_MAGIC && stored.bare.state.size != UINT64_MAX) {
 		const bool is_witnessed = len == WITNESSED_LEN && stored.magic == stored.bare.index;
-
-		return (struct cn_index){.form = is_witnessed ? CN_INDEX_WITNESSED
+		struct cn_index found = {.form = is_witnessed ? CN_INDEX_WITNESSED
 						 : len != 0   ? CN_INDEX_BARE
 							      : CN_INDEX_EMPTY,
 			.is_outdated = is_witnessed && stored.checkpoint.index != 0,
 			.checkpoint = stored.bare};
+
+		cn_record_copy_words(found.witnesses, bytes + sizeof bytes - sizeof found.witnesses,
+			is_witnessed ? sizeof found.witnesses : 0);
+		return found;
 	}
 	if (stored.hash != cn_disk_hash(bytes, offsetof(struct stored_index, hash), 0)) {
 		cn_disk_exit(CN_EXIT_REFUSED,
 			"`index` is damaged; remove it, and the other nodes fill the volume again");
 	}
-	return (struct cn_index){CN_INDEX_TABLE, false, stored.checkpoint, stored.root,
-		stored.built, stored.last_written};
+	return (struct cn_index){.form = CN_INDEX_TABLE,
+		.checkpoint = stored.checkpoint,
+		.root = stored.root,
+		.built = stored.built,
+		.last_written = stored.last_written};
 }
 
 void cn_index_write(const struct cn_index *index)

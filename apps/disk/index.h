@@ -9,10 +9,12 @@
 #include "apps/disk/record.h"
 #include "apps/disk/settings.h"
 
+#define CN_N_WITNESSES 24u
+
 enum cn_index_form {
 	CN_INDEX_EMPTY,
 	CN_INDEX_BARE,      /**< of a volume without a table; only the checkpoint counts */
-	CN_INDEX_WITNESSED, /**< likewise, but `is_outdated` and a device's label count too */
+	CN_INDEX_WITNESSED, /**< likewise, but it can show that the volume is outdated */
 	CN_INDEX_TABLE,
 };
 
@@ -23,6 +25,11 @@ struct cn_index {
 	uint64_t root;         /**< of cn_table_write() */
 	uint64_t built;        /**< the table has the blocks before this one; UINT64_MAX: all */
 	uint64_t last_written; /**< a block that an older copy of the volume probably lacks */
+	/** CN_INDEX_WITNESSED: some blocks of a file that were written shortly before. */
+	struct {
+		uint64_t number; /**< counted from 1; 0: none */
+		uint64_t hash;
+	} witnesses[CN_N_WITNESSES];
 };
 
 /** Reads the file, and ends the node if it is damaged. @return its content @role owner */

@@ -4,11 +4,16 @@
 
 #include "apps/disk/blocks.h"
 #include "apps/disk/journal.h"
+#include "apps/disk/own_log.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
 
 /** Between the lines in the log, and between the checkpoints from which a start goes on [ms]. */
 #define PROGRESS_MS 5000u
+#define KEEP_TRIMS  "keep-trims"
 
 static void store_progress(const struct cn_checkpoint *checkpoint, uint64_t built)
 {
@@ -16,8 +21,8 @@ static void store_progress(const struct cn_checkpoint *checkpoint, uint64_t buil
 	cn_blocks_commit();
 }
 
-/** Hashes some blocks of the medium. @param keeps_table: it only fills in the unknown ones */
-static void hash_blocks(uint64_t first, size_t n, bool keeps_table)
+/** Hashes some blocks of the medium. @param keeps_trims: what the table calls trimmed stays so */
+static void hash_blocks(uint64_t first, size_t n, bool keeps_trims)
 {
 	static uint8_t data[CN_READ_BLOCKS_MAX][CN_BLOCK_LEN];
 	const bool is_read = cn_volume_read(data, first, n, CN_FROM_MEDIUM);
@@ -28,23 +33,40 @@ static void hash_blocks(uint64_t first, size_t n, bool keeps_table)
 					       ? cn_table_hash(data[i], block)
 					       : CN_BLOCK_UNKNOWN;
 
-		if (found == kept || (kept & CN_BLOCK_UNFREED)) {
+		if (found == kept || ((kept & CN_BLOCK_UNFREED) && keeps_trims)) {
 			continue;
 		}
-		if (keeps_table && kept != CN_BLOCK_UNKNOWN && found != CN_BLOCK_UNKNOWN) {
+		if ((kept & CN_BLOCK_UNFREED) && found != 0) {
 			cn_disk_exit(CN_EXIT_REFUSED,
-				"the volume differs from `table` at byte %" PRIu64
-				", so it is not known which of its data is trimmed; remove `table` "
-				"to take the volume as it is, with any trimmed data that it still "
-				"has",
+				"the volume has data at byte %" PRIu64
+				" that `table` calls trimmed. If the volume is this node's own, "
+				"create the file `" KEEP_TRIMS "` beside it, and that data reads "
+				"as zeros. To take the volume as it is, remove `table`",
 				block * CN_BLOCK_LEN);
 		}
 		cn_table_set(block, block + 1, found);
 	}
 }
 
+/** The first checkpoint bars the volume's own release, so a lack of room must show before it. */
+static void require_room_for_table(void)
+{
+	uint64_t needed = 0;
+
+	for (uint64_t block = 0; (block = cn_volume_next_data(block)) < cn_volume_n_blocks();
+		block += CN_TABLE_ENTRIES - block % CN_TABLE_ENTRIES) {
+		needed += 2 * (uint64_t)CN_BLOCK_LEN;
+	}
+	if (needed + needed / 256 > cn_volume_free_space()) {
+		cn_disk_exit(CN_EXIT_FAILED,
+			"the volume's table of blocks needs %" PRIu64
+			" MiB there; free that much, or start the previous release again",
+			((needed + needed / 256) >> 20) + 1);
+	}
+}
+
 /** @param checkpoint NULL: the volume has none, so a start begins again */
-static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, bool keeps_table)
+static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, bool keeps_trims)
 {
 	const uint64_t end = cn_volume_n_blocks();
 
@@ -63,29 +85,27 @@ static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, 
 		}
 		hole = hole > block ? hole : cn_disk_max(cn_volume_next_hole(block), block + 1);
 		n = cn_disk_min(hole - block, CN_READ_BLOCKS_MAX);
-		hash_blocks(block, n, keeps_table);
+		hash_blocks(block, n, keeps_trims);
 	}
 	store_progress(checkpoint, UINT64_MAX);
 }
 
 /**
- * The medium may still have trimmed data, which only the old table tells. But the user may also
- * have put another image in the volume's place, and that table would then erase parts of it.
+ * The medium may still have trimmed data, which only the old table tells. But the volume may also
+ * be a backup from before those trims, which that table would erase. Only the user knows which.
+ *
+ * @param is_settled an earlier start has adopted the volume, or a restore follows
  */
-static void adopt_volume(uint64_t old_root)
+static void adopt_volume(uint64_t old_root, bool is_settled)
 {
 	const uint64_t end = cn_volume_n_blocks();
-	bool has_trims;
+	char mark[PATH_MAX + sizeof KEEP_TRIMS];
 
+	(void)snprintf(mark, sizeof mark, "%s/" KEEP_TRIMS, cn_settings.dir);
 	cn_table_begin(old_root);
-	has_trims = cn_table_find(0, end, CN_BLOCK_UNFREED) != end;
-	cn_table_begin(has_trims ? old_root : 0);
-	build_table(NULL, 0, has_trims);
-	if (has_trims) {
-		nbdkit_error(
-			"%s: the volume fits `table`, so what was trimmed still reads as zeros",
-			cn_settings.dir);
-	}
+	cn_table_begin(cn_table_find(0, end, CN_BLOCK_UNFREED) != end ? old_root : 0);
+	build_table(NULL, 0, is_settled || access(mark, F_OK) == 0);
+	cn_disk_require(unlink(mark) == 0 || errno == ENOENT, "remove " KEEP_TRIMS);
 }
 
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found)
@@ -94,7 +114,7 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 
 	cn_journal_open();
 	if (origin == CN_VOLUME_IMAGE || origin == CN_VOLUME_UNKNOWN) {
-		adopt_volume(old_root);
+		adopt_volume(old_root, origin == CN_VOLUME_UNKNOWN);
 		return;
 	}
 	cn_table_begin(found->root);
@@ -102,7 +122,7 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		/* A device still has the data of an unfinished restore. */
 		cn_table_set(0, found->form != CN_INDEX_EMPTY ? cn_volume_n_blocks() : 0,
 			CN_BLOCK_UNFREED);
-	} else if (found->is_outdated) {
+	} else if (found->is_outdated || cn_own_log_proves_outdated(found)) {
 		nbdkit_error(
 			"%s: the volume is older than `index`, as if put back from a copy; it is "
 			"repaired from the other nodes once they have their tables",
@@ -110,9 +130,13 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		cn_table_set(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN);
 		store_progress(&found->checkpoint, UINT64_MAX);
 	} else if (found->built != UINT64_MAX) {
-		build_table(&found->checkpoint, found->built, false);
+		if (found->form != CN_INDEX_TABLE) {
+			require_room_for_table();
+		}
+		build_table(&found->checkpoint, found->built, true);
 	} else {
 		cn_journal_recover();
+		cn_own_log_repair(found);
 		cn_blocks_suspect = cn_blocks_last_written = found->last_written;
 	}
 }

@@ -46,7 +46,9 @@ static void erase_run(uint64_t block, uint64_t next_data, uint64_t step)
 	is_erased = cn_volume_erase(block, end, reserves);
 	pthread_mutex_lock(&cn_table_lock);
 	if (is_erased && cn_table_load() < 100) {
-		cn_table_set(block, end, 0);
+		/* The run may fill a page whose stored copy a start still needs; see table.h. */
+		cn_table_set(block, block + 1, 0);
+		cn_table_set(block + 1, end, 0);
 	} else {
 		reclaim.next = CN_NO_BLOCK;
 		reclaim.is_woken |= is_erased;
@@ -55,11 +57,10 @@ static void erase_run(uint64_t block, uint64_t next_data, uint64_t step)
 	pthread_cond_broadcast(&reclaim.step_ended);
 }
 
-/** Nothing is freed before the replica is ready: the volume may be an image that is refused. */
-bool cn_reclaim_step(uint64_t step)
+/** @return the next unfreed block of the sweep, or else the disk's end */
+static uint64_t next_unfreed(void)
 {
 	uint64_t block;
-	uint64_t next_data;
 
 	pthread_mutex_lock(&cn_table_lock);
 	block = cn_table_find(reclaim.next, cn_volume_n_blocks(), CN_BLOCK_UNFREED);
@@ -69,14 +70,52 @@ bool cn_reclaim_step(uint64_t step)
 	}
 	reclaim.next = block;
 	pthread_mutex_unlock(&cn_table_lock);
-	if (block >= cn_volume_n_blocks() || !cn_repair_is_current()) {
-		return false;
+	return block;
+}
+
+/**
+ * Until the replica is ready, the volume may be an image that is refused, or be replaced by a
+ * restore. Only the thread that applies a record knows that it is neither.
+ */
+static bool take_reclaim_step(uint64_t step, bool is_applying)
+{
+	static pthread_mutex_t step_lock = PTHREAD_MUTEX_INITIALIZER;
+	uint64_t block;
+	bool is_due;
+
+	pthread_mutex_lock(&step_lock);
+	block = next_unfreed();
+	is_due = block < cn_volume_n_blocks() && (is_applying || cn_repair_is_current());
+	if (is_due) {
+		const uint64_t next_data = cn_volume_next_data(block);
+
+		pthread_mutex_lock(&cn_table_lock);
+		if ((is_applying || cn_repair_is_current()) &&
+			(cn_table_get(block) & CN_BLOCK_UNFREED)) {
+			erase_run(block, cn_disk_max(block, next_data), step);
+		}
+		pthread_mutex_unlock(&cn_table_lock);
 	}
-	next_data = cn_volume_next_data(block);
-	pthread_mutex_lock(&cn_table_lock);
-	if (cn_repair_is_current() && (cn_table_get(block) & CN_BLOCK_UNFREED)) {
-		erase_run(block, cn_disk_max(block, next_data), step);
+	pthread_mutex_unlock(&step_lock);
+	return is_due;
+}
+
+bool cn_reclaim_step(uint64_t step)
+{
+	return take_reclaim_step(step, false);
+}
+
+bool cn_reclaim_room(uint64_t offset, uint64_t len, bool is_applying)
+{
+	while (!cn_volume_has_space(offset, len)) {
+		if (cn_table_load() >= 100 || !take_reclaim_step(CN_READ_BLOCKS_MAX, is_applying)) {
+			return cn_volume_has_space(offset, len);
+		}
 	}
-	pthread_mutex_unlock(&cn_table_lock);
 	return true;
+}
+
+bool cn_reclaim_may_be_due(void)
+{
+	return reclaim.is_woken || reclaim.busy_end != 0 || reclaim.next < cn_volume_n_blocks();
 }

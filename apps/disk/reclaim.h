@@ -18,6 +18,18 @@
  */
 bool cn_reclaim_step(uint64_t step);
 
+/**
+ * Frees erased blocks at once, until cn_volume_has_space() holds for a range. Takes the lock.
+ *
+ * @param is_applying the caller is about to apply a record of the log
+ * @return false if there is no more to free, and still no room
+ * @role any
+ */
+bool cn_reclaim_room(uint64_t offset, uint64_t len, bool is_applying);
+
+/** @return false if a step would find nothing to do @role owner */
+bool cn_reclaim_may_be_due(void);
+
 /** There may be more to free. @role owner */
 void cn_reclaim_wake(void);
 

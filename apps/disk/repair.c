@@ -36,7 +36,7 @@ static struct repair {
 	cn_repair_send_fn *send;
 	_Atomic uint64_t history;
 	_Atomic uint32_t n_voters;
-	uint32_t n_peers;
+	_Atomic uint32_t n_peers;
 	uint64_t index, n_rounds, demand;
 	enum cn_repair_outcome outcome;
 	uint64_t position, n_left; /**< of the pass [blocks] */
@@ -118,6 +118,11 @@ void cn_repair_set_peers(uint32_t n_peers)
 		begin_pass();
 	}
 	repair.n_peers = n_peers;
+}
+
+bool cn_repair_has_peers(void)
+{
+	return repair.n_peers != 0;
 }
 
 /** @return a block's entry, without what is this node's own business */
@@ -281,7 +286,7 @@ void cn_repair_receive(const void *message, size_t len)
 static size_t count_sound(uint64_t block, size_t n)
 {
 	static uint8_t data[(size_t)WANTED_MAX * CN_BLOCK_LEN];
-	struct cn_reading how = {.source = CN_FROM_MEDIUM};
+	struct cn_reading how = {.source = CN_BESIDE_CACHE};
 
 	return cn_blocks_read(&how, data, n * CN_BLOCK_LEN, block * CN_BLOCK_LEN) / CN_BLOCK_LEN;
 }
@@ -397,14 +402,17 @@ static void end_round(struct repair_round *r, uint64_t now_ms)
 	pthread_mutex_unlock(&cn_table_lock);
 }
 
+/**
+ * A peer that hangs must not delay what another can repair. So a round ends with its first repair,
+ * and a reader's takes the place of any other.
+ */
 uint64_t cn_repair_tick(uint64_t now_ms)
 {
 	uint64_t block;
 
-	if (open_round.purpose != NO_ROUND) {
-		if (open_round.n_answers < repair.n_peers && now_ms < open_round.end_ms) {
-			return open_round.end_ms;
-		}
+	if (open_round.purpose != NO_ROUND &&
+		(open_round.n_answers >= repair.n_peers || open_round.n_repaired != 0 ||
+			now_ms >= open_round.end_ms)) {
 		end_round(&open_round, now_ms);
 	}
 	pthread_mutex_lock(&cn_table_lock);
@@ -413,9 +421,10 @@ uint64_t cn_repair_tick(uint64_t now_ms)
 	pthread_mutex_unlock(&cn_table_lock);
 	if (block != CN_NO_BLOCK) {
 		begin_round(block, FOR_READER, now_ms);
+	} else if (open_round.purpose != NO_ROUND) {
+		return open_round.end_ms;
 	} else if (!cn_repair_is_current()) {
-		return UINT64_MAX; /* until the replay has ended, the volume is ahead of the table
-				    */
+		return UINT64_MAX; /* during the replay the volume is ahead of the table */
 	} else if (cn_blocks_load() >= 75) {
 		return now_ms + 1; /* repaired blocks are held until the next checkpoint */
 	} else if ((block = atomic_exchange(&cn_blocks_suspect, CN_NO_BLOCK)) <

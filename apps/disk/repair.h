@@ -56,6 +56,9 @@ void cn_repair_note_applied(const struct cn_record *change, uint64_t index);
 /** So many other nodes get the messages from now on. @role owner */
 void cn_repair_set_peers(uint32_t n_peers);
 
+/** @return true if that is not 0 @role any */
+bool cn_repair_has_peers(void);
+
 /** Ends and begins rounds. @return when to call it again at the latest [ms] @role owner */
 uint64_t cn_repair_tick(uint64_t now_ms);
 

@@ -380,6 +380,7 @@ static void take_checkpoint(void)
 
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	cn_blocks_commit();
+	cn_disk_keep_spare(cn_volume_room());
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	(void)coronet_replica_retain(cn_nbd_server.group, cn_volume_data_len()); /* cannot fail */
 	/* At once: a log that outgrows its spare segments has to make and delete files. */

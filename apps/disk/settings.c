@@ -2,15 +2,24 @@
 /* The plugin's parameters; see settings.h. */
 #include "apps/disk/settings.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 #include <xxhash.h>
 
+/* A full journal, and the table's pages for 4 GiB [bytes]. */
+#define SPARE_LEN   (16u << 20)
+#define SPARE_PIECE (64u << 10)
+
 struct cn_settings cn_settings = {.group = "disk", .replicas = 3, .exclusive = true};
+static pthread_mutex_t spare_lock = PTHREAD_MUTEX_INITIALIZER;
+static int spare_fd = -1;
+static uint64_t spare_len;
 
 static int parse_flag(const char *value, bool *ret)
 {
@@ -98,20 +107,55 @@ void cn_disk_drop_cache(int fd, const char *what)
 	cn_disk_require(errno == 0 || errno == ENOSYS, what);
 }
 
+void cn_disk_keep_spare(uint64_t free_len)
+{
+	pthread_mutex_lock(&spare_lock);
+	if (spare_fd < 0) {
+		spare_fd = open(cn_settings.dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	}
+	if (spare_len < SPARE_LEN && free_len >= SPARE_LEN - spare_len &&
+		fallocate(spare_fd, 0, 0, SPARE_LEN) == 0) {
+		spare_len = SPARE_LEN;
+	}
+	pthread_mutex_unlock(&spare_lock);
+}
+
+/** Another program may take whatever is freed, so that is only a piece. */
+static bool spend_spare(void)
+{
+	bool is_spent;
+
+	pthread_mutex_lock(&spare_lock);
+	is_spent = spare_len != 0 && ftruncate(spare_fd, (off_t)(spare_len -= SPARE_PIECE)) == 0;
+	pthread_mutex_unlock(&spare_lock);
+	return is_spent;
+}
+
 void cn_disk_write(int fd, const void *data, size_t len, uint64_t offset, const char *what)
 {
 	for (size_t done = 0; done < len;) {
 		const ssize_t n = pwrite(
 			fd, (const uint8_t *)data + done, len - done, (off_t)(offset + done));
 
-		cn_disk_require(n > 0, what);
-		done += (size_t)n;
+		cn_disk_require(n > 0 || (errno == ENOSPC && spend_spare()), what);
+		done += n > 0 ? (size_t)n : 0;
 	}
 }
 
 uint64_t cn_disk_hash(const void *data, size_t len, uint64_t seed)
 {
 	return XXH3_64bits_withSeed(data, len, seed);
+}
+
+uint64_t cn_disk_hash_words(uint64_t sum, const uint64_t *words, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		sum = (sum + le64toh(words[i])) * 0x9E3779B97F4A7C15u;
+		sum ^= sum >> 29;
+		sum *= 0xBF58476D1CE4E5B9u;
+		sum ^= sum >> 32;
+	}
+	return sum;
 }
 
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end)

@@ -62,11 +62,23 @@ void cn_disk_require(bool has_succeeded, const char *what);
  */
 void cn_disk_drop_cache(int fd, const char *what);
 
+/**
+ * Keeps space in a file without a name, which cn_disk_write() spends when the file system is full.
+ * Even an overwrite or a trim needs some, for the table and the journal.
+ *
+ * @param free_len how much it may take [bytes]
+ * @role any
+ */
+void cn_disk_keep_spare(uint64_t free_len);
+
 /** Writes all of the bytes, or ends this node. @param what as above @role any */
 void cn_disk_write(int fd, const void *data, size_t len, uint64_t offset, const char *what);
 
 /** @return the checksum that the table and `index` store: XXH3 @role any */
 uint64_t cn_disk_hash(const void *data, size_t len, uint64_t seed);
+
+/** @return the checksum of digests and witnesses, over little-endian words @role any */
+uint64_t cn_disk_hash_words(uint64_t sum, const uint64_t *words, size_t n);
 
 /** @return where lseek() finds SEEK_DATA or SEEK_HOLE, or else `end` @role any */
 uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end);

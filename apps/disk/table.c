@@ -10,8 +10,7 @@
 #ifndef CN_TABLE_PAGES
 #define CN_TABLE_PAGES 10240u /**< in memory */
 #endif
-#define N_ENTRIES 512u /**< of a page */
-#define N_LEVELS  6u   /**< the pages of level 1 have the blocks' entries */
+#define N_LEVELS 6u /**< the pages of level 1 have the blocks' entries */
 /*
  * An entry with PAGE_BELOW has the hash of that page, and the flags of all blocks below it. Any
  * other entry above level 1 stands for all its blocks.
@@ -22,7 +21,7 @@
 #define ALL_FLAGS    UINT64_C(63)
 
 struct page {
-	uint64_t entries[N_ENTRIES];
+	uint64_t entries[CN_TABLE_ENTRIES];
 	uint64_t block; /**< the first below it */
 	unsigned level; /**< 0: it is evicted */
 	/** NULL unless it is changed. The page above is changed too then, and stays in memory. */
@@ -61,7 +60,7 @@ static uint64_t span_of(unsigned level)
 
 static size_t idx_in_page(unsigned level, uint64_t block)
 {
-	return (block >> 9 * (level - 1)) % N_ENTRIES;
+	return (block >> 9 * (level - 1)) % CN_TABLE_ENTRIES;
 }
 
 /** A page precedes those below it, so the file's length follows the disk's. */
@@ -109,7 +108,7 @@ static struct page *new_page(unsigned level, uint64_t block)
 
 static void fill_page(struct page *page, uint64_t entry)
 {
-	for (size_t i = 0; i < N_ENTRIES; i++) {
+	for (size_t i = 0; i < CN_TABLE_ENTRIES; i++) {
 		page->entries[i] = entry;
 	}
 }
@@ -119,7 +118,7 @@ static struct page *page_below(uint64_t entry, unsigned level, uint64_t block)
 {
 	struct page *const cached = cached_page(level, block);
 	struct page *page = cached != NULL ? cached : new_page(level, block);
-	uint64_t stored[N_ENTRIES];
+	uint64_t stored[CN_TABLE_ENTRIES];
 
 	if (!(entry & PAGE_BELOW)) {
 		fill_page(page, entry); /* a cached one is from before its range was set */
@@ -152,7 +151,7 @@ static uint64_t look_up(uint64_t block, unsigned flags, uint64_t *ret_end)
 	} else if (ret_end != NULL) {
 		size_t idx = idx_in_page(page->level, block) + 1;
 
-		while (idx < N_ENTRIES && page->entries[idx] == entry) {
+		while (idx < CN_TABLE_ENTRIES && page->entries[idx] == entry) {
 			idx++;
 		}
 		*ret_end = page->block + idx * span_of(page->level - 1);
@@ -227,15 +226,20 @@ static uint64_t write_page(const struct page *page, uint64_t old_entry)
 {
 	uint64_t flags = PAGE_BELOW | (~old_entry & SECOND_PLACE);
 	const uint64_t place = place_of_page(page, flags);
-	uint64_t stored[N_ENTRIES];
+	uint64_t stored[CN_TABLE_ENTRIES];
 	bool is_uniform = page->entries[0] <= BLOCK_FLAGS;
 
-	for (size_t i = 0; i < N_ENTRIES; i++) {
+	for (size_t i = 0; i < CN_TABLE_ENTRIES; i++) {
 		flags |= page->entries[i] & BLOCK_FLAGS;
 		is_uniform &= page->entries[i] == page->entries[0];
 	}
 	if (is_uniform) {
 		return page->entries[0];
+	}
+	if (old_entry <= ALL_FLAGS) {
+		/* A new page takes its other place too, or overwrites could fill the file system.
+		 */
+		(void)posix_fallocate(table_fd, (off_t)place_of_page(page, 0), CN_BLOCK_LEN);
 	}
 	cn_record_copy_words(stored, page->entries, sizeof stored);
 	cn_disk_write(table_fd, stored, sizeof stored, place, "write the table");

@@ -12,6 +12,8 @@
 
 #include <pthread.h>
 
+#define CN_TABLE_ENTRIES 512u /**< of a page */
+
 /** The low bits of an entry. A block reads as zeros unless it has one of the first two. */
 enum cn_block_flag {
 	CN_BLOCK_DATA = 1,     /**< the high bits are its hash */
@@ -53,7 +55,7 @@ uint64_t cn_table_skip(uint64_t block, uint64_t end, unsigned flags);
 /**
  * Sets one block's hash, or the flags of any number. The pages that the range covers are not read,
  * and a later checkpoint may overwrite their stored copies. So a range must be a record's, which a
- * start replays, or lie within one run of cn_table_run_end().
+ * start replays, or be less than one run of cn_table_run_end().
  *
  * @role owner
  */

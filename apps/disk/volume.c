@@ -62,7 +62,7 @@ void cn_volume_write(const void *data, uint64_t block, size_t n)
  *
  * @return as pread()
  */
-static ssize_t read_medium(void *buf, size_t len, uint64_t offset)
+static ssize_t read_medium(void *buf, size_t len, uint64_t offset, bool evicts)
 {
 	const size_t unit = cn_volume_erase_unit() * CN_BLOCK_LEN;
 	const size_t skip = offset % unit;
@@ -74,7 +74,9 @@ static ssize_t read_medium(void *buf, size_t len, uint64_t offset)
 
 	cn_disk_require(
 		(errno = posix_memalign(&space, DIRECT_ALIGN, span)) == 0, "read the volume");
-	(void)posix_fadvise(volume_fd, from, (off_t)span, POSIX_FADV_DONTNEED); /* only advice */
+	if (evicts || direct_fd < 0) {
+		(void)posix_fadvise(volume_fd, from, (off_t)span, POSIX_FADV_DONTNEED); /* advice */
+	}
 	n = direct_fd >= 0 ? pread(direct_fd, space, span, from) : -1;
 	n = direct_fd < 0 || (n < 0 && errno == EINVAL) ? pread(volume_fd, space, span, from) : n;
 	error = errno;
@@ -99,8 +101,9 @@ bool cn_volume_read(void *buf, uint64_t block, size_t n, enum cn_source source)
 	for (; more > 0 && done<len; done += more> 0 ? (size_t)more : 0) {
 		uint8_t *to = (uint8_t *)buf + done;
 
-		more = source == CN_FROM_MEDIUM
-			       ? read_medium(to, len - done, offset + done)
+		more = source != CN_FROM_CACHE
+			       ? read_medium(
+					 to, len - done, offset + done, source == CN_FROM_MEDIUM)
 			       : pread(volume_fd, to, len - done, (off_t)place_of(offset + done));
 	}
 	if (more < 0 && source == CN_FROM_MEDIUM && n == 1 &&
@@ -182,13 +185,14 @@ bool cn_volume_erase(uint64_t block, uint64_t end, bool reserves)
 	const off_t from = (off_t)place_of(block * CN_BLOCK_LEN);
 	const off_t len = (off_t)(is_device() ? len_within(block, end - block)
 					      : (end - block) * CN_BLOCK_LEN);
+	/* Asked first, since a range may always keep the space that it has. */
+	const bool has_space = reserves && cn_volume_has_space(block * CN_BLOCK_LEN, (uint64_t)len);
 
 	if (fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, from, len) != 0) {
 		return false;
 	}
 	errno = ENOSPC;
-	has_failed = reserves && (!cn_volume_has_space(block * CN_BLOCK_LEN, (uint64_t)len) ||
-					 fallocate(volume_fd, mode, from, len) != 0);
+	has_failed = reserves && (!has_space || fallocate(volume_fd, mode, from, len) != 0);
 	if (has_failed && !had_failed) {
 		nbdkit_error("%s: cannot reserve the space from byte %" PRIu64
 			     " of the disk on, so it stays a hole: %s",
@@ -218,11 +222,17 @@ bool cn_volume_is_nearly_full(void)
 	return cn_volume_free_space() <= SPACE_RESERVE && may_have_holes();
 }
 
+uint64_t cn_volume_room(void)
+{
+	const uint64_t free_len = cn_volume_free_space();
+
+	return free_len - cn_disk_min(free_len, SPACE_RESERVE);
+}
+
 /** Only the holes count. A long range that is mostly data would otherwise be refused in vain. */
 bool cn_volume_has_space(uint64_t offset, uint64_t len)
 {
-	const uint64_t free_len = is_device() ? UINT64_MAX : cn_volume_free_space();
-	const uint64_t room = free_len - cn_disk_min(free_len, SPACE_RESERVE);
+	const uint64_t room = is_device() ? UINT64_MAX : cn_volume_room();
 	const uint64_t end = offset + len;
 	uint64_t needed = 0;
 

@@ -18,7 +18,8 @@ extern _Atomic uint64_t cn_volume_size;
 
 enum cn_source {
 	CN_FROM_CACHE,
-	CN_FROM_MEDIUM, /**< behind the page cache: what a sync and a reboot would leave */
+	CN_FROM_MEDIUM,  /**< behind the page cache: what a sync and a reboot would leave */
+	CN_BESIDE_CACHE, /**< likewise where direct I/O does that; the cached pages stay */
 };
 
 /** What a start has found in the volume. */
@@ -90,6 +91,9 @@ bool cn_volume_has_space(uint64_t offset, uint64_t len);
 
 /** @return of the directory's file system [bytes]; UINT64_MAX if it does not tell @role any */
 uint64_t cn_volume_free_space(void);
+
+/** @return that, less what the log needs [bytes] @role any */
+uint64_t cn_volume_room(void);
 
 /** @return of all that is no hole [bytes] @role owner */
 uint64_t cn_volume_data_len(void);

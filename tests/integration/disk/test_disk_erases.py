@@ -10,7 +10,7 @@ import signal
 import harness  # noqa: F401
 import nbd_client as nbd
 import vsrun
-from checks import expect, expect_equal, expect_safe
+from checks import expect, expect_equal
 from media import MIB, Media, Model
 from nbd_disk import NODES, connect, coronet, everywhere, expect_end, part
 from volumes import Volumes
@@ -153,29 +153,74 @@ def a_reservation_outlasts_an_earlier_trim(disk, args):
     await_space(disk, NODES, SIZE, 2 * SIZE)
 
 
-def adoption_brings_no_trimmed_data_back(disk, args):
-    """The medium cannot erase, and the node stops right after the trim. Its table must not erase
-    another image, though."""
+def adoption_asks_about_trimmed_data(disk, args):
+    """The medium cannot erase. So the node's own volume equals a backup from before the trim."""
     def adopt():
+        stop(disk, 1)
         shutil.rmtree(disk.file(1, "replica"))
         disk.file(1, "index").unlink()
         coronet(disk, "replica", "create", "disk", f"{disk.dir(1)}/replica")
         disk.start(1)
+        expect_end(disk, 1, "create the file `keep-trims`")
 
     Model(disk, args.build)
-    fill(disk).request(nbd.TRIM, 512, length=SIZE - MIB)
-    stop(disk, 1)
+    fill(disk).request(nbd.TRIM, MIB, length=MIB)
     disk.kill_servers(2, 3)
-    expect_safe(disk.file(1, "volume").read_bytes().count(b"x") > SIZE - MIB, "it was erased")
     adopt()
-    everywhere(disk, 0, (b"x" * 512 + bytes(SIZE - MIB)).ljust(SIZE, b"x"))
-    stop(disk, 1)
-    disk.file(1, "volume").write_bytes(b"y" * SIZE)
+    disk.file(1, "keep-trims").touch()
+    disk.start(1)
+    everywhere(disk, 0, (b"x" * MIB + bytes(MIB)).ljust(SIZE, b"x"))
     adopt()
-    expect_end(disk, 1, "remove `table`")
     disk.file(1, "table").unlink()
     disk.start(1)
-    everywhere(disk, 0, b"y" * SIZE)
+    everywhere(disk, 0, b"x" * SIZE)
+
+
+def a_lost_index_needs_no_answer(disk, args):
+    """The other nodes fill the volume again."""
+    Model(disk, args.build)
+    fill(disk)
+    Volumes(disk).trim_logs()
+    client = connect(disk, 1)
+    client.request(nbd.TRIM, 0, length=2 * MIB)
+    write_until_checkpoints(disk, client, 4 * MIB)
+    client.write(5 * MIB, b"y" * 4096)
+    everywhere(disk, 5 * MIB, b"y")
+    disk.kill_servers(3)
+    disk.file(3, "index").unlink()
+    disk.start(3)
+    everywhere(disk, 0, bytes(2 * MIB) + b"x")
+
+
+def freeing_spares_the_stored_table(disk, _args):
+    """Two trims fill a page of the table, and a start replays only the second. Putting `index` back
+    stands for a crash just before it is written."""
+    def next_index():
+        old = disk.file(1, "index").read_bytes()
+        vsrun.wait_for(lambda: disk.file(1, "index").read_bytes() != old, 20, "no checkpoint")
+        return disk.file(1, "index").read_bytes()
+
+    disk.start()
+    os.mkdir(disk.dir(1))
+    coronet(disk, "replica", "create", "disk", f"{disk.dir(1)}/replica")
+    disk.start(1)
+    client = connect(disk, 1)
+    client.write(8 * MIB, b"x" * 4096)
+    backup = connect(disk, 1, b"snapshot")  # delays the freeing
+    client.write(8 * MIB, b"y" * 4096)
+    next_index()
+    client.write(MIB, b"x" * MIB)
+    client.request(nbd.TRIM, 0, length=MIB)
+    index = next_index()
+    client.request(nbd.TRIM, MIB, length=MIB)
+    backup.socket.close()
+    await_space(disk, [1], 0, 8192)
+    client.write(MIB, b"z" * 4096)
+    next_index()
+    disk.kill_servers(1)
+    disk.file(1, "index").write_bytes(index)
+    disk.start(1)
+    everywhere(disk, 0, bytes(MIB) + b"z")
 
 
 def a_large_disk_is_trimmed(disk, args):
@@ -198,7 +243,8 @@ def main():
             a_slow_erase_holds_up_nobody, a_write_outlasts_a_running_erase,
             a_device_that_cannot_erase_is_not_written, a_backup_holds_up_nobody,
             a_backup_keeps_no_reserved_space, a_reservation_outlasts_an_earlier_trim,
-            adoption_brings_no_trimmed_data_back)),
+            adoption_asks_about_trimmed_data, a_lost_index_needs_no_answer,
+            freeing_spares_the_stored_table)),
         part(a_large_disk_is_trimmed, 4096 * GIB, (), totem=TOTEM)])
 
 

@@ -79,7 +79,7 @@ def a_barred_node_gives_the_export_up(disk, args):
         Volumes(disk).await_checkpoints(1)
         disk.kill_servers(1)
         with disk.file(1, "volume").open("r+b") as f:
-            f.write(b"D")
+            os.pwrite(f.fileno(), b"D", 65536)
         del disk.plugins[1]
         disk.start(1)
         probes.expect_condition("is ready.")

@@ -40,9 +40,10 @@ def old_copies(volumes, *nodes):
 
 
 def their_reads_are_right_at_once(disk, _args):
-    """Node 1 has a file, and node 2 a device."""
+    """Node 1 has a file, and node 2 a device. Their logs have only the later writes."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, 1, 2)
+        volumes.trim_logs()
         volumes.stop(1, 2)
         volumes.put_back(copies)
         disk.start(1, 2)
@@ -150,9 +151,10 @@ def a_device_from_before_its_adoption(disk, args):
 
 
 def three_old_volumes_lose_nothing(disk, _args):
-    """Reads fail where they are old, until one node has its current volume again."""
+    """Reads fail where the logs do not help, until one node has its current volume again."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, *NODES)
+        volumes.trim_logs()
         volumes.stop(*NODES)
         current = volumes.copy(1)
         volumes.put_back(copies)

@@ -136,6 +136,58 @@ def an_outdated_volume_gets_no_hashes(disk, args):
         volumes.verify()
 
 
+def two_old_files_outvote_nobody(disk, args):
+    """Their witnesses show it. Node 3 is killed with its volume ahead of them, which is sound."""
+    with Volumes(disk) as volumes:
+        start_old(disk, args)
+        volumes.write(3, 0, MIB)
+        volumes.stop(1, 2)
+        copies = volumes.copy(1, 2)
+        disk.start(1, 2)
+        volumes.write(3, 0, 2 * MIB)
+        volumes.write(3, 4 * MIB, 4096)
+        volumes.await_checkpoints(*NODES)
+        volumes.write(3, 4 * MIB, 4096)
+        volumes.verify()
+        disk.kill_servers(*NODES)
+        volumes.put_back(copies)
+        upgrade(disk, *NODES)
+        volumes.verify()
+        volumes.await_content(*NODES)
+
+
+def the_first_node_ends_at_a_bad_sector(disk, args):
+    """Nobody can repair it, so its client has to move."""
+    with Volumes(disk) as volumes:
+        model = Model(disk, args.build)
+        start_old(disk, args)
+        volumes.write(3, 0, MIB)
+        volumes.stop(1)
+        model.set("bad_sector", 512, [1])
+        upgrade(disk, 1)
+        client = connect(disk, 1)
+        client.send(nbd.READ, length=4096)
+        expect_end(disk, 1, "move the clients")
+        volumes.verify()
+
+
+def a_migration_without_room_changes_nothing(disk, args):
+    os.mkdir(disk.dir(1))
+    disk.cluster.run(1, ["mount", "-t", "tmpfs", "-o", "size=100M", "none", disk.dir(1)])
+    with Volumes(disk) as volumes:
+        old = start_old(disk, args)
+        volumes.write(3, 0, SIZE)
+        volumes.stop(1)
+        fs = os.statvfs(disk.file(1, ""))
+        disk.file(1, "other").write_bytes(bytes(fs.f_bavail * fs.f_frsize - 8192))
+        upgrade(disk, 1)
+        expect_end(disk, 1, "table of blocks needs 1 MiB")
+        disk.file(1, "other").unlink()
+        disk.plugins[1] = old
+        disk.start(1)
+        volumes.verify()
+
+
 def upgraded_from_0_9_0(disk, args):
     """A client with two connections writes through a node of 0.9.0 while another node is upgraded.
     A client of the upgraded node then bars it."""
@@ -192,7 +244,9 @@ def main():
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
         upgraded_from_0_9_0, upgraded_under_fio, it_refuses_a_table,
         an_interrupted_migration_goes_on, the_majority_corrects_earlier_damage,
-        an_outdated_volume_gets_no_hashes, a_new_disk_beside_an_unfenced_node,
+        an_outdated_volume_gets_no_hashes, two_old_files_outvote_nobody,
+        the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
+        a_new_disk_beside_an_unfenced_node,
         an_unfenced_disk_is_upgraded)])
 
 

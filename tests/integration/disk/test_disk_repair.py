@@ -6,6 +6,8 @@ node, and `coronet diagnose` and the metrics tell. tests/sim/volume has the rand
 import errno
 import os
 import shutil
+import signal
+import subprocess
 import time
 
 import harness  # noqa: F401
@@ -124,7 +126,50 @@ def a_lost_table_is_repaired(disk, _args):
     volumes.expect_repairs(2)
 
 
+def a_hung_node_delays_no_repair(disk, _args):
+    """The read needs 64 rounds, and none may wait its 2 s for node 3."""
+    volumes = filled(disk)
+    disk.servers[3].send_signal(signal.SIGSTOP)
+    try:
+        client = connect(disk, 1, b"readonly")
+        client.socket.settimeout(60)
+        volumes.put_back({1: b"?" * SIZE})
+        client.expect(0, volumes.content)
+    finally:
+        disk.servers[3].send_signal(signal.SIGCONT)
+
+
+def the_logs_repair_three_old_volumes(disk, _args):
+    volumes = Volumes(disk)
+    volumes.write(1, 0, MIB)
+    volumes.stop(*NODES)
+    copies = volumes.copy(*NODES)
+    disk.start(*NODES)
+    for offset, length in (100, 200), (4000, 9000), (200, 300), (MIB - 8192, 16384):
+        volumes.write(1, offset, length)
+    volumes.stop(*NODES)
+    volumes.put_back(copies)
+    disk.start(*NODES)
+    volumes.verify()
+
+
+def the_pass_evicts_nothing(disk, _args):
+    """It repairs the last block, so it has read all before."""
+    volumes = filled(disk)
+    volumes.await_checkpoints(1)
+    with disk.file(1, "volume").open("r+b") as f:
+        os.pwrite(f.fileno(), b"damaged", SIZE - 100)
+        os.fsync(f.fileno())
+        f.read()
+        disk.kill_servers(3)
+        disk.start(3)
+        vsrun.wait_for(lambda: "is repaired" in disk.errors(1), 60, "no pass has run")
+    cached = subprocess.check_output(["fincore", "-bno", "RES", disk.file(1, "volume")])
+    expect(int(cached) > SIZE // 2, f"only {int(cached)} bytes are still cached")
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, totem=TOTEM) for function in (
         a_refill_copies_no_damage, a_read_waits_for_the_only_sound_copy, a_lost_block_is_named,
-        the_pass_finds_what_nobody_reads, a_busy_block_is_repaired, a_lost_table_is_repaired)])
+        the_pass_finds_what_nobody_reads, a_busy_block_is_repaired, a_lost_table_is_repaired,
+        a_hung_node_delays_no_repair, the_logs_repair_three_old_volumes, the_pass_evicts_nothing)])

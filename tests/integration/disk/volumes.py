@@ -12,7 +12,7 @@ from checks import expect
 from nbd_disk import NODES, connect, everywhere, loop_device
 
 MIB = 1 << 20
-ALARM = "is repaired from another node"
+ALARM = "is repaired from"
 
 
 class Volumes(contextlib.ExitStack):

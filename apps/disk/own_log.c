@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reading the own log at a start; see own_log.h. */
+#include "apps/disk/own_log.h"
+
+#include <coronet/coronet.h>
+#include <string.h>
+
+/** @return false if the log's entry changes no bytes */
+static bool decode_change(const struct coronet_write *write, struct cn_record *ret)
+{
+	return cn_record_decode(write->data, write->len, ret) && ret->kind <= CN_RECORD_ALLOCATE &&
+	       cn_record_fits(ret, INT64_MAX);
+}
+
+/** A log that cannot be read explains and repairs nothing. The replica reports its fault. */
+static void read_own_log(
+	uint64_t after, void (*apply)(void *, const struct coronet_write *), void *context)
+{
+	const struct coronet_replica_config config = {.size = sizeof config,
+		.context = context,
+		.directory = cn_settings.replica_dir,
+		.state_index = after,
+		.apply = apply};
+
+	(void)coronet_replica_replay(&config, 0, NULL, 0);
+}
+
+static void explain_suspects(void *context, const struct coronet_write *write)
+{
+	uint64_t *suspects = context;
+	struct cn_record record;
+
+	for (size_t i = 0; i < CN_N_WITNESSES && decode_change(write, &record); i++) {
+		if (suspects[i] >= record.offset / CN_BLOCK_LEN &&
+			suspects[i] < cn_blocks_up_to(record.offset + record.len)) {
+			suspects[i] = CN_NO_BLOCK;
+		}
+	}
+}
+
+static bool has_suspect(const uint64_t *suspects)
+{
+	size_t i = 0;
+
+	while (i < CN_N_WITNESSES && suspects[i] == CN_NO_BLOCK) {
+		i++;
+	}
+	return i < CN_N_WITNESSES;
+}
+
+bool cn_own_log_proves_outdated(const struct cn_index *found)
+{
+	uint64_t suspects[CN_N_WITNESSES];
+	uint64_t words[CN_BLOCK_LEN / sizeof(uint64_t)];
+
+	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
+		const uint64_t block = found->witnesses[i].number - 1;
+		const bool differs = block < cn_volume_n_blocks() &&
+				     cn_volume_read(words, block, 1, CN_FROM_CACHE) &&
+				     cn_disk_hash_words(1, words, sizeof words / sizeof *words) !=
+					     found->witnesses[i].hash;
+
+		suspects[i] = differs ? block : CN_NO_BLOCK;
+	}
+	if (has_suspect(suspects)) {
+		read_own_log(found->checkpoint.index, explain_suspects, suspects);
+	}
+	return has_suspect(suspects);
+}
+
+/** @return false if the volume has other bytes than the table expects. It has read them then. */
+static bool has_its_hash(uint64_t block, uint8_t *bytes)
+{
+	return !(cn_table_get(block) & CN_BLOCK_DATA) ||
+	       !cn_volume_read(bytes, block, 1, CN_FROM_CACHE) ||
+	       cn_table_hash(bytes, block) == cn_table_get(block);
+}
+
+/** A record may have been fenced, or never committed. Its block then stays damaged, as it was. */
+static void write_again(void *context, const struct coronet_write *write)
+{
+	uint8_t bytes[CN_BLOCK_LEN];
+	struct cn_record record;
+	uint64_t end;
+
+	(void)context;
+	if (!decode_change(write, &record)) {
+		return;
+	}
+	end = cn_disk_min(cn_blocks_up_to(record.offset + record.len), cn_volume_n_blocks());
+	for (uint64_t block = record.offset / CN_BLOCK_LEN;
+		(block = cn_table_find(block, end, CN_BLOCK_DATA)) < end; block++) {
+		const uint64_t at = cn_disk_max(block * CN_BLOCK_LEN, record.offset);
+		const size_t len = cn_disk_part_len(at, record.offset + record.len, CN_BLOCK_LEN);
+
+		if (has_its_hash(block, bytes)) {
+			continue;
+		}
+		memset(bytes + at % CN_BLOCK_LEN, 0, len);
+		if (record.data != NULL) {
+			memcpy(bytes + at % CN_BLOCK_LEN,
+				(const uint8_t *)record.data + (at - record.offset), len);
+		}
+		cn_volume_write(bytes, block, 1);
+	}
+}
+
+void cn_own_log_repair(const struct cn_index *found)
+{
+	uint64_t suspects[CN_N_WITNESSES];
+	uint8_t bytes[CN_BLOCK_LEN];
+
+	if (found->last_written >= cn_volume_n_blocks() ||
+		has_its_hash(found->last_written, bytes)) {
+		return;
+	}
+	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
+		suspects[i] = found->last_written;
+	}
+	read_own_log(found->checkpoint.index, explain_suspects, suspects);
+	if (has_suspect(suspects)) {
+		nbdkit_error(
+			"%s: the volume lacks its last write, and is repaired from the log, then "
+			"from other nodes; check the medium, unless it was put back from a copy",
+			cn_settings.dir);
+		read_own_log(0, write_again, NULL);
+	}
+}

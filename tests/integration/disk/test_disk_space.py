@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""On a file system that is full, the replicated disk still overwrites and trims, and it can use
+the space of a trim at once."""
+
+import errno
+import os
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect
+from media import Model
+from nbd_disk import NODES, connect, everywhere, part
+from volumes import MIB, Volumes
+
+SIZE = 128 * MIB
+TOTEM = {"token": 3000, "token_coefficient": 0}
+
+
+def filled(disk, mib):
+    """The logs have file systems of their own, so only the disk's files take space."""
+    for node in NODES:
+        os.mkdir(disk.dir(node))
+        disk.cluster.run(node, ["sh", "-ec", f"""mount -t tmpfs -o size=200M none {disk.dir(node)}
+                                                 mkdir {disk.dir(node)}/replica
+                                                 mount -t tmpfs none {disk.dir(node)}/replica"""])
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    for at in range(0, mib * MIB, 8 * MIB):
+        client.write(at, b"x" * 8 * MIB)
+    Volumes(disk).await_checkpoints(*NODES)
+    return connect(disk, 1)
+
+
+def leave_free(disk, mib, *nodes):
+    for node in nodes:
+        fs = os.statvfs(disk.file(node, ""))
+        with disk.file(node, "other").open("wb") as f:
+            os.posix_fallocate(f.fileno(), 0, fs.f_bavail * fs.f_frsize - mib * MIB)
+
+
+def a_full_file_system_ends_no_node(disk, _args):
+    """The journal grows, and so does the table for the trim of a hole."""
+    client = filled(disk, 8)
+    leave_free(disk, 0, *NODES)
+    client.write(512, b"y" * 512)
+    client.request(nbd.TRIM, 65 * MIB, length=4096)
+    Volumes(disk).await_checkpoints(*NODES)
+    everywhere(disk, 0, b"x" * 512 + b"y" * 512)
+
+
+def overwrites_take_no_space(disk, _args):
+    client = filled(disk, 32)
+    before = disk.file(1, "table").stat().st_blocks
+    for _ in range(2):
+        for at in range(0, 32 * MIB, MIB):
+            client.write(at, os.urandom(4096))
+        Volumes(disk).await_checkpoints(1)
+    expect(disk.file(1, "table").stat().st_blocks == before, "the table has grown")
+
+
+def zeros_keep_the_space_they_had(disk, _args):
+    client = filled(disk, 8)
+    leave_free(disk, 20, *NODES)
+    client.request(nbd.ZERO, 0, length=MIB, flags=nbd.NO_HOLE)
+    vsrun.wait_for(lambda: b"x" not in disk.file(1, "volume").read_bytes()[:MIB], 60,
+                   "the medium is not told")
+    vsrun.wait_for(lambda: disk.file(1, "volume").stat().st_blocks * 512 >= 8 * MIB, 10,
+                   "the zeros are a hole")
+
+
+def a_write_gets_the_space_of_a_trim(disk, args):
+    """In the background the media would need half a minute."""
+    Model(disk, args.build).set("erase_ms", 20)
+    client = filled(disk, 64)
+    leave_free(disk, 20, *NODES)
+    client.write(100 * MIB, b"y" * MIB, errno.ENOSPC)
+    client.request(nbd.TRIM, 0, length=64 * MIB)
+    client.write(100 * MIB, b"y" * MIB)
+    everywhere(disk, 100 * MIB, b"y" * MIB)
+
+
+def a_node_that_catches_up_gets_it_too(disk, _args):
+    client = filled(disk, 64)
+    disk.kill_servers(3)
+    leave_free(disk, 4, 3)
+    client.request(nbd.TRIM, 0, length=40 * MIB)
+    client.write(100 * MIB, b"y" * 8 * MIB)
+    disk.start(3)
+    everywhere(disk, 100 * MIB, b"y" * 8 * MIB)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
+        a_full_file_system_ends_no_node, overwrites_take_no_space, zeros_keep_the_space_they_had,
+        a_write_gets_the_space_of_a_trim, a_node_that_catches_up_gets_it_too)])

@@ -12,8 +12,13 @@
 #include <unistd.h>
 
 #define REPAIR_SUFFIX ".repair"
-/* The longest steps of erasing [blocks]. One that takes over STEP_MS is halved, down to a 16th. */
-#define FILE_STEP_MAX   256u
+/*
+ * The steps of erasing [blocks]. One that takes over STEP_MS is halved. A fragmented file may
+ * follow quick steps, and take milliseconds for each block.
+ */
+#define FILE_STEP_MIN   16u
+#define FILE_STEP_MAX   64u
+#define DEVICE_STEP_MIN 256u
 #define DEVICE_STEP_MAX 4096u
 #define STEP_MS         50u
 #define IDLE_MS         100u
@@ -31,14 +36,15 @@ static pthread_cond_t has_ticked = PTHREAD_COND_INITIALIZER;
 /** A step blocks the writes to its file, so it is short, and as long a pause follows it. */
 static void *reclaim_space(void *arg)
 {
+	const uint64_t least = cn_settings.device != NULL ? DEVICE_STEP_MIN : FILE_STEP_MIN;
 	const uint64_t most = cn_settings.device != NULL ? DEVICE_STEP_MAX : FILE_STEP_MAX;
 
-	for (uint64_t step = most / 16; keeps_up;) {
+	for (uint64_t step = least; keeps_up;) {
 		const uint64_t began_ms = cn_disk_now_ms();
 		const uint64_t pause_ms =
 			cn_reclaim_step(step) ? cn_disk_now_ms() - began_ms : IDLE_MS;
 
-		step = pause_ms > STEP_MS ? cn_disk_max(step / 2, most / 16)
+		step = pause_ms > STEP_MS ? cn_disk_max(step / 2, least)
 					  : cn_disk_min(2 * step, most);
 		(void)usleep((useconds_t)cn_disk_min(pause_ms, 1000) * 1000 + 1);
 	}

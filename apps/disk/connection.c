@@ -454,9 +454,19 @@ static int begin_reading(
 	return rc;
 }
 
+static bool others_are_majority(void)
+{
+	struct coronet_replica_status status;
+
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	(void)coronet_replica_status(cn_nbd_server.group, &status); /* it is a replica */
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return 2 * status.current > status.voters + 2;
+}
+
 /**
- * Has a damaged block repaired. Each try of a live read follows a barrier, so a majority runs. If
- * none of it repairs, a client is better served by those nodes than by waiting here.
+ * Has a damaged block repaired. If the other nodes are a majority, and none of them repairs, a
+ * client is better served there than by waiting here.
  *
  * @param n_alone counts this read's tries in a row without a peer
  * @return 0: read it again
@@ -469,7 +479,7 @@ static int await_repair(const struct cn_reading *how, uint64_t offset, unsigned 
 	*n_alone = outcome == CN_REPAIR_UNANSWERED && how->view == NULL && !cn_repair_has_peers()
 			   ? *n_alone + 1
 			   : 0;
-	if (*n_alone > ALONE_NS / REPAIR_PAUSE_NS) {
+	if (*n_alone > ALONE_NS / REPAIR_PAUSE_NS && others_are_majority()) {
 		cn_disk_exit(CN_EXIT_FAILED,
 			"cannot read byte %" PRIu64
 			" of the disk, and no other node has a table to "

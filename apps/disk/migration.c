@@ -6,7 +6,6 @@
 #include "apps/disk/journal.h"
 #include "apps/disk/own_log.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -94,27 +93,29 @@ static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, 
  * The medium may still have trimmed data, which only the old table tells. But the volume may also
  * be a backup from before those trims, which that table would erase. Only the user knows which.
  *
- * @param is_settled an earlier start has adopted the volume, or a restore follows
+ * @param keeps_trims the user has said so, an earlier start has adopted it, or a restore follows
  */
-static void adopt_volume(uint64_t old_root, bool is_settled)
+static void adopt_volume(uint64_t old_root, bool keeps_trims)
 {
 	const uint64_t end = cn_volume_n_blocks();
-	char mark[PATH_MAX + sizeof KEEP_TRIMS];
 
-	(void)snprintf(mark, sizeof mark, "%s/" KEEP_TRIMS, cn_settings.dir);
 	cn_table_begin(old_root);
 	cn_table_begin(cn_table_find(0, end, CN_BLOCK_UNFREED) != end ? old_root : 0);
-	build_table(NULL, 0, is_settled || access(mark, F_OK) == 0);
-	cn_disk_require(unlink(mark) == 0 || errno == ENOENT, "remove " KEEP_TRIMS);
+	build_table(NULL, 0, keeps_trims);
 }
 
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found)
 {
 	const uint64_t old_root = cn_table_open();
+	char mark[PATH_MAX + sizeof KEEP_TRIMS];
+	bool is_marked;
 
+	/* The mark counts for one start, or it would answer for a later backup. */
+	(void)snprintf(mark, sizeof mark, "%s/" KEEP_TRIMS, cn_settings.dir);
+	is_marked = unlink(mark) == 0;
 	cn_journal_open();
 	if (origin == CN_VOLUME_IMAGE || origin == CN_VOLUME_UNKNOWN) {
-		adopt_volume(old_root, origin == CN_VOLUME_UNKNOWN);
+		adopt_volume(old_root, is_marked || origin == CN_VOLUME_UNKNOWN);
 		return;
 	}
 	cn_table_begin(found->root);

@@ -12,8 +12,8 @@ static bool decode_change(const struct coronet_write *write, struct cn_record *r
 	       cn_record_fits(ret, INT64_MAX);
 }
 
-/** A log that cannot be read explains and repairs nothing. The replica reports its fault. */
-static void read_own_log(
+/** @return false if the log cannot be read, which proves nothing. The replica reports why. */
+static bool read_own_log(
 	uint64_t after, void (*apply)(void *, const struct coronet_write *), void *context)
 {
 	const struct coronet_replica_config config = {.size = sizeof config,
@@ -22,7 +22,7 @@ static void read_own_log(
 		.state_index = after,
 		.apply = apply};
 
-	(void)coronet_replica_replay(&config, 0, NULL, 0);
+	return coronet_replica_replay(&config, 0, NULL, 0) == CS_OK;
 }
 
 static void explain_suspects(void *context, const struct coronet_write *write)
@@ -62,10 +62,9 @@ bool cn_own_log_proves_outdated(const struct cn_index *found)
 
 		suspects[i] = differs ? block : CN_NO_BLOCK;
 	}
-	if (has_suspect(suspects)) {
-		read_own_log(found->checkpoint.index, explain_suspects, suspects);
-	}
-	return has_suspect(suspects);
+	return has_suspect(suspects) &&
+	       read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
+	       has_suspect(suspects);
 }
 
 /** @return false if the volume has other bytes than the table expects. It has read them then. */
@@ -117,12 +116,12 @@ void cn_own_log_repair(const struct cn_index *found)
 	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
 		suspects[i] = found->last_written;
 	}
-	read_own_log(found->checkpoint.index, explain_suspects, suspects);
-	if (has_suspect(suspects)) {
+	if (read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
+		has_suspect(suspects)) {
 		nbdkit_error(
 			"%s: the volume lacks its last write, and is repaired from the log, then "
 			"from other nodes; check the medium, unless it was put back from a copy",
 			cn_settings.dir);
-		read_own_log(0, write_again, NULL);
+		(void)read_own_log(0, write_again, NULL);
 	}
 }

@@ -107,8 +107,13 @@ bool cn_reclaim_step(uint64_t step)
 
 bool cn_reclaim_room(uint64_t offset, uint64_t len, bool is_applying)
 {
+	/* Requests wait for a record, so that frees only what it needs, and not the log's reserve.
+	 */
+	const uint64_t enough = is_applying ? cn_volume_free_space() + len : UINT64_MAX;
+
 	while (!cn_volume_has_space(offset, len)) {
-		if (cn_table_load() >= 100 || !take_reclaim_step(CN_READ_BLOCKS_MAX, is_applying)) {
+		if (cn_table_load() >= 100 || cn_volume_free_space() >= enough ||
+			!take_reclaim_step(CN_READ_BLOCKS_MAX, is_applying)) {
 			return cn_volume_has_space(offset, len);
 		}
 	}

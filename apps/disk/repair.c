@@ -37,6 +37,8 @@ static struct repair {
 	_Atomic uint64_t history;
 	_Atomic uint32_t n_voters;
 	_Atomic uint32_t n_peers;
+	uint32_t n_silent;  /**< peers that have not answered since a round has timed out */
+	uint64_t timed_out; /**< the last such round */
 	uint64_t index, n_rounds, demand;
 	enum cn_repair_outcome outcome;
 	uint64_t position, n_left; /**< of the pass [blocks] */
@@ -279,6 +281,8 @@ void cn_repair_receive(const void *message, size_t len)
 		   head.round == open_round.asked.round &&
 		   head.n_wanted == open_round.asked.n_wanted) {
 		take_answer(&open_round, &head, (const uint8_t *)message + head_len);
+	} else if (head_len != 0 && head.round == repair.timed_out) {
+		repair.n_silent = 0; /* a late answer: that peer is only slow, and sets the pace */
 	}
 }
 
@@ -403,16 +407,20 @@ static void end_round(struct repair_round *r, uint64_t now_ms)
 }
 
 /**
- * A peer that hangs must not delay what another can repair. So a round ends with its first repair,
- * and a reader's takes the place of any other.
+ * A peer that hangs must not delay what another can repair. So a round that has repaired waits for
+ * no silent peer, and a reader's round takes the place of any other.
  */
 uint64_t cn_repair_tick(uint64_t now_ms)
 {
+	const uint32_t n_missing =
+		repair.n_peers - (uint32_t)cn_disk_min(open_round.n_answers, repair.n_peers);
 	uint64_t block;
 
 	if (open_round.purpose != NO_ROUND &&
-		(open_round.n_answers >= repair.n_peers || open_round.n_repaired != 0 ||
-			now_ms >= open_round.end_ms)) {
+		(now_ms >= open_round.end_ms ||
+			n_missing <= (open_round.n_repaired != 0 ? repair.n_silent : 0))) {
+		repair.n_silent = n_missing;
+		repair.timed_out = now_ms >= open_round.end_ms ? repair.n_rounds : repair.timed_out;
 		end_round(&open_round, now_ms);
 	}
 	pthread_mutex_lock(&cn_table_lock);

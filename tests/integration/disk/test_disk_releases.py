@@ -166,7 +166,11 @@ def the_first_node_ends_at_a_bad_sector(disk, args):
         model.set("bad_sector", 512, [1])
         upgrade(disk, 1)
         client = connect(disk, 1)
+        disk.kill_servers(2)
         client.send(nbd.READ, length=4096)
+        time.sleep(6)
+        expect_safe(disk.servers[1].poll() is None, "it has left node 3 without a majority")
+        disk.start(2)
         expect_end(disk, 1, "move the clients")
         volumes.verify()
 

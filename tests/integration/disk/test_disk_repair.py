@@ -127,12 +127,12 @@ def a_lost_table_is_repaired(disk, _args):
 
 
 def a_hung_node_delays_no_repair(disk, _args):
-    """The read needs 64 rounds, and none may wait its 2 s for node 3."""
+    """The read needs 64 rounds, and only the first may wait its 2 s for node 3."""
     volumes = filled(disk)
     disk.servers[3].send_signal(signal.SIGSTOP)
     try:
         client = connect(disk, 1, b"readonly")
-        client.socket.settimeout(60)
+        client.socket.settimeout(25)
         volumes.put_back({1: b"?" * SIZE})
         client.expect(0, volumes.content)
     finally:

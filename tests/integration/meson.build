@@ -42,6 +42,8 @@ executable('chain_service', 'programs/chain_service.c', '../../apps/examples/con
   include_directories: root_inc, dependencies: dep_libcoronet_node)
 executable('chain_client', 'programs/chain_client.c', include_directories: root_inc,
   dependencies: dep_libcoronet)
+executable('chain_subscriber', 'programs/chain_subscriber.c', include_directories: root_inc,
+  dependencies: dep_libcoronet)
 executable('client_probe', 'programs/client_probe.c', include_directories: root_inc,
   dependencies: dep_libcoronet)
 executable('load_client', 'programs/load_client.c', include_directories: root_inc,

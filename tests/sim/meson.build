@@ -162,7 +162,7 @@ sim_durable_lib = static_library('sim_durable', 'durable/admin.c', 'durable/clie
   'durable/link.c', 'durable/operator.c', 'durable/program.c', 'durable/reports.c',
   'durable/access.c', 'durable/run.c', 'durable/service.c', 'durable/strikes.c', 'seeds.c',
   'durable/upgrade.c', 'durable/faulty.c', 'durable/small_disks.c', 'durable/shortages.c',
-  'durable/record.c', service_access_file,
+  'durable/record.c', 'durable/subscribers.c', service_access_file,
   dependencies: sim_durable_deps)
 foreach name, main : {'sim_durable': 'main.c', 'sim_service': 'main_service.c'}
   test(name, executable(name, 'durable' / main,

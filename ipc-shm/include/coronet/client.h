@@ -24,11 +24,12 @@
 extern "C" {
 #endif
 
-#define CORONET_SESSION_NAME_MAX 64u   /**< longest name of a session [bytes] */
-#define CORONET_OPEN_MAX         4096u /**< most open requests of a client, and most open queries */
-#define CORONET_POSITION_MAX     40u   /**< room for a position, with its NUL [bytes] */
+#define CORONET_SESSION_NAME_MAX    64u   /**< longest name of a session [bytes] */
+#define CORONET_OPEN_MAX            4096u /**< most open requests of a client; and queries */
+#define CORONET_POSITION_MAX        40u   /**< room for a write's position, with its NUL [bytes] */
+#define CORONET_RESULT_POSITION_MAX 64u   /**< the same for a result's */
 
-#define CORONET_FOLLOW_OLDEST 0u         /**< from the oldest write that the log still has */
+#define CORONET_FOLLOW_OLDEST 0u         /**< from the oldest that a replica still has */
 #define CORONET_FOLLOW_NEW    UINT64_MAX /**< all later writes, and maybe some recent ones */
 
 /** A client of one group. */
@@ -47,7 +48,7 @@ struct coronet_client_config {
 	const char *key_file;
 	const char *name; /**< optional: of the session, so that it can be resumed */
 	bool cleartext;   /**< instead of a key, if the replicas set that */
-	bool read_only;   /**< no session: it only queries and follows */
+	bool read_only;   /**< no session: it only queries, follows and subscribes */
 	/** Takes over the session `name` from its last client, instead of beginning one. */
 	bool resume;
 	/** The session expires after so much silence [ms], 100 to 86,400,000; 0: 10,000. */
@@ -74,7 +75,9 @@ enum coronet_client_event_type {
 	/** To query `number`. Once, in order. */
 	CORONET_CLIENT_ANSWER = 3,
 	/** The next write of the log, for coronet_follow(). */
-	CORONET_CLIENT_WRITE = 4
+	CORONET_CLIENT_WRITE = 4,
+	/** For coronet_subscribe(): result `number` of the write at `index`; its first is 1. */
+	CORONET_CLIENT_RESULT = 5
 };
 
 /** It and its data are valid until the next poll. */
@@ -87,8 +90,10 @@ struct coronet_client_event {
 	 */
 	cs_error_t result;
 	uint64_t number;
-	uint64_t serial;  /**< of a reply: 1 for the session's first, and so on */
-	uint64_t index;   /**< of the write that it is or replies to; of the state that answered */
+	/** Of a reply: 1 for the session's first, and so on. Of a result: names the history. */
+	uint64_t serial;
+	/** Of the write that it is, or that has made it. An answer has all writes up to here. */
+	uint64_t index;
 	const void *data; /**< [len] aligned to 8 */
 	size_t len;
 	const struct coronet_write *write; /**< of CORONET_CLIENT_WRITE: as apply() got it */
@@ -147,7 +152,7 @@ cs_error_t coronet_query(coronet_client_t client, const void *data, size_t len, 
  *
  * @param from an index, CORONET_FOLLOW_OLDEST or CORONET_FOLLOW_NEW. An index names no history, so
  *   go on after a restart with coronet_follow_after()
- * @return CS_OK; CS_ERR_EXIST: it follows already
+ * @return CS_OK; CS_ERR_EXIST: it follows or subscribes already
  */
 cs_error_t coronet_follow(coronet_client_t client, uint64_t from);
 
@@ -170,6 +175,35 @@ cs_error_t coronet_follow_after(coronet_client_t client, const char *position);
 cs_error_t coronet_client_position(const struct coronet_client_event *event, char *position);
 
 /**
+ * Has the polls give the results of coronet_replica_publish(), each once and in order, through any
+ * failover. Never waits. If no replica has the next result any more, the poll gives
+ * CS_ERR_NO_SECTIONS. Then connect again, query the state, and subscribe from the answer's `index`
+ * plus 1. A subscriber passes over replicas whose library has no results.
+ *
+ * @param from the index of a write, CORONET_FOLLOW_OLDEST or CORONET_FOLLOW_NEW
+ * @return CS_OK; CS_ERR_EXIST: it follows or subscribes already
+ */
+cs_error_t coronet_subscribe(coronet_client_t client, uint64_t from);
+
+/**
+ * As coronet_subscribe(), from behind a result. If the group's history lacks that result, the poll
+ * gives CS_ERR_FAILED_OPERATION.
+ *
+ * @param position from coronet_result_position()
+ * @return CS_OK; CS_ERR_EXIST; CS_ERR_INVALID_PARAM: the text is no result's position
+ */
+cs_error_t coronet_subscribe_after(coronet_client_t client, const char *position);
+
+/**
+ * Names a CORONET_CLIENT_RESULT and its history, in a text to store: "1042.3-9f86d081884c7d65".
+ * These are the event's `index`, `number` and `serial`.
+ *
+ * @param position [CORONET_RESULT_POSITION_MAX]
+ * @return CS_OK; CS_ERR_INVALID_PARAM: the event is of another type
+ */
+cs_error_t coronet_result_position(const struct coronet_client_event *event, char *position);
+
+/**
  * Sends, receives and fails over. The replies of the previous poll now count as read; a client that
  * resumes the session may get the last of them again, with the same `serial`. While no replica is
  * ready, all stays open.
@@ -179,9 +213,9 @@ cs_error_t coronet_client_position(const struct coronet_client_event *event, cha
  * @param n          set to the number of events; 0 after a timeout or a signal
  * @return CS_OK, or a final error, after which each open request is applied once or never.
  *   CS_ERR_NOT_EXIST: the session has ended; CS_ERR_EXIST: another client has resumed it;
- *   CS_ERR_NO_SECTIONS: the writes to follow are trimmed; CS_ERR_FAILED_OPERATION: the group has
- *   another history, as after `coronet replica recover`; CS_ERR_MESSAGE_ERROR: a frame was
- *   malformed; CS_ERR_SECURITY, CS_ERR_ACCESS, CS_ERR_VERSION: the replicas have refused a client
+ *   CS_ERR_NO_SECTIONS: a follower or subscriber is too far behind; CS_ERR_FAILED_OPERATION: the
+ *   group has another history, as after `coronet replica recover`; CS_ERR_MESSAGE_ERROR: a frame
+ * was malformed; CS_ERR_SECURITY, CS_ERR_ACCESS, CS_ERR_VERSION: the replicas have refused a client
  *   with a session or a certificate for twice `session_timeout_ms`; CS_ERR_NO_MEMORY. See
  *   coronet_client_explain()
  */

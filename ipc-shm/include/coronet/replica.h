@@ -132,6 +132,17 @@ cs_error_t coronet_replica_reply(
 	coronet_group_t group, uint64_t session, const void *data, size_t len);
 
 /**
+ * Within apply(): adds a result to the stream of coronet_subscribe(). Every replica must make the
+ * same calls, since a subscriber may read from any. Results are not logged: a replica keeps the
+ * latest 64 MiB in memory, with 32 bytes more for each, and waits for no subscriber.
+ *
+ * @param len [bytes] 0 to CORONET_REQUEST_MAX
+ * @return the same at every replica: CS_OK; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not within
+ *   apply(), or no `service`
+ */
+cs_error_t coronet_replica_publish(coronet_group_t group, const void *data, size_t len);
+
+/**
  * Within apply(): tells who a session is, also in the write of that session's end. That is the
  * common name of its client's certificate: up to 64 bytes of UTF-8 without control characters.
  *
@@ -174,7 +185,7 @@ cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, si
  *   from a callback. These are final, so leave the group: CS_ERR_INVALID_PARAM: the running
  *   replicas have another value of `replicas`, or this one lacks `service` or `sessions`;
  *   CS_ERR_NO_SPACE: that many run already; CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the
- *   disk has failed, or has another history; CS_ERR_NO_MEMORY: for a session, reply or timer;
+ *   disk has failed, or has another history; CS_ERR_NO_MEMORY: for sessions, results or timers;
  *   CS_ERR_VERSION: the group, the log or the snapshot has a version that the program lacks, or
  *   the library of another replica is too old
  */

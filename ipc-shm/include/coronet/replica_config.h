@@ -14,7 +14,7 @@ extern "C" {
 #define CORONET_REPLICAS_MAX 32u     /**< most replicas of one group */
 #define CORONET_WRITE_MAX    262144u /**< longest write [bytes] */
 #define CORONET_CHUNK_MAX    65536u  /**< longest chunk of a snapshot [bytes] */
-#define CORONET_REQUEST_MAX  131072u /**< longest request, reply, query and answer [bytes] */
+#define CORONET_REQUEST_MAX  131072u /**< longest request, reply, query, answer, result [bytes] */
 #define CORONET_IDENTITY_MAX 65u     /**< room for a session's identity, with its NUL [bytes] */
 
 /** Where a write comes from. A replica without `listen` and `service` gets only the first kind. */

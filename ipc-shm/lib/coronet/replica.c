@@ -304,6 +304,15 @@ CN_PUBLIC cs_error_t coronet_replica_reply(
 	return err == CS_OK ? cn_sessions_reply(all, session, data, len) : err;
 }
 
+CN_PUBLIC cs_error_t coronet_replica_publish(coronet_group_t group, const void *data, size_t len)
+{
+	struct cn_sessions *all;
+	const cs_error_t err =
+		data != NULL || len == 0 ? find_sessions(group, &all) : CS_ERR_INVALID_PARAM;
+
+	return err == CS_OK ? cn_sessions_publish(all, data, len) : err;
+}
+
 CN_PUBLIC cs_error_t coronet_replica_identity(
 	coronet_group_t group, uint64_t session, char *identity)
 {

@@ -46,7 +46,7 @@ void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
 	d->apply.phase = CN_STATE_WHOLE;
 	d->apply.point = info->point;
 	d->apply.voters = info->voters;
-	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
+	d->apply.last_write = d->apply.adopted_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
 	d->apply.last_chain = info->protocol[CN_SNAPSHOT_LAST_CHAIN];
 	d->snapshot.base_len = d->apply.applied_len;
 	d->snapshot.delivered = d->service.sessions.state.delivered;

@@ -186,6 +186,16 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.identity = &d->log.state};
 }
 
+const struct cn_log_point *cn_durable_applied_point(const struct cn_durable *d)
+{
+	return &d->apply.point;
+}
+
+uint64_t cn_durable_applied_from(const struct cn_durable *d)
+{
+	return CN_MAX(d->apply.adopted_write, d->apply.skip_to) + 1;
+}
+
 uint64_t cn_durable_n_open_calls(const struct cn_durable *d)
 {
 	return d->window.n_calls;

@@ -72,6 +72,12 @@ void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *
 /** @return what only a tick or an event changes. @role owner */
 struct cn_durable_standing cn_durable_standing(const struct cn_durable *d);
 
+/** @return the last entry that is applied, or the one that apply() has now. @role owner */
+const struct cn_log_point *cn_durable_applied_point(const struct cn_durable *d);
+
+/** @return the index from which apply() has got each write of the present state. @role owner */
+uint64_t cn_durable_applied_from(const struct cn_durable *d);
+
 /** @return how many own requests and closes are not applied yet. @role owner */
 uint64_t cn_durable_n_open_calls(const struct cn_durable *d);
 

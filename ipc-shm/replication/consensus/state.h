@@ -236,6 +236,7 @@ struct cn_durable_apply {
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write or operation among them */
+	uint64_t adopted_write;    /**< the same of the last snapshot that it has adopted */
 	uint64_t last_chain;       /**< of the last one that apply() has got */
 	uint64_t applied_len;      /**< of all applied entries [bytes] */
 	uint64_t skip_to;      /**< with own_state: the state began with the writes up to here */

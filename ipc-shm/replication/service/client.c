@@ -82,10 +82,29 @@ cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_f
 	return CS_OK;
 }
 
+static void send_subscribe(struct cn_service_client *c)
+{
+	const struct cn_result_point *last = &c->follower.result;
+
+	if (!cn_service_client_lacks_results(c, &c->welcome)) {
+		send_frame(c,
+			&(struct cn_service_frame){.len = sizeof c->follower.next,
+				.kind = CN_SERVICE_SUBSCRIBE,
+				.number = last->number,
+				.serial = last->chain,
+				.index = last->index},
+			&c->follower.next);
+	}
+}
+
 static void send_follow(struct cn_service_client *c)
 {
 	const bool with_snapshot = c->follower.mode == CN_FOLLOWER_SNAPSHOT;
 
+	if (c->follower.mode == CN_FOLLOWER_RESULTS) {
+		send_subscribe(c);
+		return;
+	}
 	send_frame(c,
 		&(struct cn_service_frame){.kind = CN_SERVICE_FOLLOW,
 			.code = with_snapshot ? CN_START_WITH_SNAPSHOT : CN_START_AT_INDEX,
@@ -124,6 +143,13 @@ cs_error_t cn_service_client_follow_after(
 	follower.write_chain = chain;
 	return index != 0 && index < CORONET_FOLLOW_NEW - 1 ? follow(c, &follower)
 							    : CS_ERR_INVALID_PARAM;
+}
+
+cs_error_t cn_service_client_subscribe(struct cn_service_client *c, struct cn_result_point last)
+{
+	last.index = last.index == CORONET_FOLLOW_NEW ? c->seen + 1 : last.index;
+	return follow(c, &(struct cn_service_follower){
+				 .mode = CN_FOLLOWER_RESULTS, .result = last, .next = last.index});
 }
 
 void cn_service_client_mirror(struct cn_service_client *c, const struct cn_log_point *last)

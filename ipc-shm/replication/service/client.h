@@ -32,11 +32,13 @@ struct cn_service_follower {
 		CN_FOLLOWER_WRITES,
 		CN_FOLLOWER_ENTRIES,
 		CN_FOLLOWER_SNAPSHOT,
-		CN_FOLLOWER_CHUNKS
+		CN_FOLLOWER_CHUNKS,
+		CN_FOLLOWER_RESULTS /**< a subscriber, which has all results before `next` */
 	} mode;
-	uint64_t next;            /**< an index, or CORONET_FOLLOW_OLDEST */
-	struct cn_log_point last; /**< the entry before it; zero if that is not known */
-	uint64_t write_chain;     /**< of the last write that it has; likewise */
+	struct cn_result_point result; /**< a subscriber's last, or where it has begun */
+	uint64_t next;                 /**< an index, or CORONET_FOLLOW_OLDEST */
+	struct cn_log_point last;      /**< the entry before it; zero if that is not known */
+	uint64_t write_chain;          /**< of the last write that it has; likewise */
 	/**
 	 * A copy up to this index has all that was acknowledged before the follower began, and all
 	 * that its snapshot may hold. 0: not known yet.
@@ -154,6 +156,16 @@ CN_MUST_CHECK cs_error_t cn_service_client_follow(struct cn_service_client *c, u
  */
 CN_MUST_CHECK cs_error_t cn_service_client_follow_after(
 	struct cn_service_client *c, uint64_t index, uint64_t chain);
+
+/**
+ * Subscribes to the results behind a position.
+ *
+ * @param last with the number 0, its index is `from` of coronet_subscribe()
+ * @return as coronet_subscribe()
+ * @role owner
+ */
+CN_MUST_CHECK cs_error_t cn_service_client_subscribe(
+	struct cn_service_client *c, struct cn_result_point last);
 
 /** @return the entry of a CORONET_CLIENT_WRITE, for as long as that event is valid. @role any */
 static inline const struct cn_entry *cn_service_entry_of(const struct coronet_write *write)

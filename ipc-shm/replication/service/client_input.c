@@ -32,6 +32,9 @@ static enum cn_service_goodbye on_welcome(
 	if (judge_group(c, w) != CN_GOODBYE_NONE) {
 		return judge_group(c, w);
 	}
+	if (cn_service_client_lacks_results(c, w)) {
+		return CN_GOODBYE_NO_RESULTS;
+	}
 	c->refusal = CS_OK;
 	c->welcome = *w;
 	c->seen = f->index;
@@ -99,12 +102,39 @@ static enum cn_service_goodbye on_entry(struct cn_service_follower *o,
 	return CN_GOODBYE_NONE;
 }
 
+static enum cn_service_goodbye on_published(struct cn_service_client *c,
+	const struct cn_service_frame *f, struct coronet_client_event *ret)
+{
+	struct cn_service_follower *o = &c->follower;
+
+	if (f->kind == CN_SERVICE_PUBLISHED) {
+		o->next = CN_MAX(o->next, f->index + 1);
+		o->result.index =
+			o->result.index != CORONET_FOLLOW_OLDEST ? o->result.index : o->next;
+	} else if (f->kind == CN_SERVICE_RESULT && f->index >= o->result.index &&
+		   f->number == cn_result_next_number(o->result, f->index)) {
+		o->result = cn_result_point_of(f);
+		o->next = f->index;
+		ret->type = CORONET_CLIENT_RESULT;
+		ret->number = f->number;
+		ret->serial = f->serial;
+	} else {
+		return CN_GOODBYE_MALFORMED;
+	}
+	c->n_failures = 0;
+	c->trimmed = 0;
+	return CN_GOODBYE_NONE;
+}
+
 static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 	const struct cn_service_frame *f, struct coronet_client_event *ret,
 	struct coronet_write *write)
 {
 	struct cn_service_follower *o = &c->follower;
 
+	if (o->mode == CN_FOLLOWER_RESULTS) {
+		return on_published(c, f, ret);
+	}
 	if (f->kind == CN_SERVICE_FOLLOWING && o->mode != CN_FOLLOWER_OFF) {
 		o->target = o->target != 0 ? o->target : f->index;
 		o->differed_at = CN_MAX(o->differed_at, f->serial);
@@ -237,6 +267,9 @@ bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
 {
 	const bool connects = c->n_connections == 0;
 
+	if (cn_service_client_lacks_results(c, &c->welcome) && c->phase == CN_PHASE_READY) {
+		cn_service_client_hang_up(c, now, CN_GOODBYE_NO_RESULTS);
+	}
 	while (reads_frames(c)) {
 		const enum cn_service_scan scan = cn_service_scan(&c->input);
 		enum cn_service_goodbye why =

@@ -31,6 +31,13 @@ static inline bool cn_service_client_has_own_event(const struct cn_service_clien
 	       c->suspicion == CN_QUERIES_FAILED;
 }
 
+/** A replica that speaks only the first version would take a SUBSCRIBE for a malformed frame. */
+static inline bool cn_service_client_lacks_results(
+	const struct cn_service_client *c, const struct cn_service_welcome *w)
+{
+	return c->follower.mode == CN_FOLLOWER_RESULTS && w->version < CN_SERVICE_VERSION_RESULTS;
+}
+
 /* client.c */
 
 /** Tells the replica that the client lives, and which replies it has read. @role owner */

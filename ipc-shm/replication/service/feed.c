@@ -202,6 +202,13 @@ static cn_ns pause_after(const struct cn_server *s, cn_ns began)
 	return now + cn_ns_min(PAUSE_FACTOR * (now - began), CN_SERVER_FEED_PAUSE_MAX);
 }
 
+cn_ns cn_server_next_turn(struct cn_server *s, cn_ns began)
+{
+	const cn_ns at = pause_after(s, began);
+
+	return CN_MAX(at, began + CN_SERVER_FEED_PAUSE_MIN);
+}
+
 /**
  * A follower that reads no versions would apply new writes by old rules, and miss revoked sessions.
  * It would retry for ever after CN_GOODBYE_VERSION, so it gets a code that ends it.
@@ -248,8 +255,7 @@ void cn_server_feed(struct cn_server *s)
 		}
 	}
 	if (began != CN_NEVER) {
-		s->feed_at = pause_after(s, began);
-		s->feed_at = CN_MAX(s->feed_at, began + CN_SERVER_FEED_PAUSE_MIN);
+		s->feed_at = cn_server_next_turn(s, began);
 		(void)cn_server_reached(s, s->feed_at);
 	}
 	if (s->is_exporting && !is_exporting) {

@@ -73,6 +73,14 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 					       "a CA; it needs just clientAuth and CA:FALSE"),
 		[CN_GOODBYE_IDENTITIES_NOT_BEGUN] = VERDICT(CS_ERR_TRY_AGAIN,
 			"sessions with certificates begin only when all voters run"),
+		[CN_GOODBYE_BEHIND] = VERDICT(CS_ERR_NO_SECTIONS,
+			"the subscriber is too far behind; query the state, and subscribe to the "
+			"results behind the answer's index"),
+		[CN_GOODBYE_OTHER_RESULTS] = VERDICT(CS_ERR_FAILED_OPERATION,
+			"the replica has not published the subscriber's last result: the group has "
+			"another history, or its program has changed without a version"),
+		[CN_GOODBYE_NO_RESULTS] = VERDICT(CS_ERR_VERSION,
+			"the replica's library is too old for subscribers; upgrade it"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];
@@ -87,6 +95,7 @@ enum cn_service_scan cn_service_scan(const struct cn_buffer *input)
 		[CN_SERVICE_ATTACH] = EXACTLY(struct cn_service_attach),
 		[CN_SERVICE_REQUEST] = {0, CORONET_REQUEST_MAX},
 		[CN_SERVICE_QUERY] = {0, CORONET_REQUEST_MAX},
+		[CN_SERVICE_SUBSCRIBE] = EXACTLY(uint64_t),
 		[CN_SERVICE_WELCOME] = {sizeof(struct cn_service_welcome), GREETING_MAX},
 		[CN_SERVICE_REPLY] = {0, CORONET_REQUEST_MAX},
 		[CN_SERVICE_ANSWER] = {0, CORONET_REQUEST_MAX},
@@ -94,6 +103,7 @@ enum cn_service_scan cn_service_scan(const struct cn_buffer *input)
 		[CN_SERVICE_SNAPSHOT] = EXACTLY(struct cn_snapshot_info),
 		[CN_SERVICE_CHUNK] = {0, CORONET_CHUNK_MAX},
 		[CN_SERVICE_GOODBYE] = {0, GREETING_MAX},
+		[CN_SERVICE_RESULT] = {0, CORONET_REQUEST_MAX},
 	};
 	const struct cn_service_frame *f = cn_service_front(input);
 

@@ -10,8 +10,9 @@
 #include "ipc-shm/replication/sessions/buffer.h"
 #include "ipc-shm/replication/sessions/op.h"
 
-#define CN_SERVICE_MAGIC   "CORONET"
-#define CN_SERVICE_VERSION 1u
+#define CN_SERVICE_MAGIC           "CORONET"
+#define CN_SERVICE_VERSION         1u /**< the lowest, which HELLO names */
+#define CN_SERVICE_VERSION_RESULTS 2u /**< the highest; it adds SUBSCRIBE */
 
 enum cn_service_frame_kind {
 	/* From a client. */
@@ -22,6 +23,7 @@ enum cn_service_frame_kind {
 	CN_SERVICE_FOLLOW,
 	CN_SERVICE_PING,
 	CN_SERVICE_CLOSE,
+	CN_SERVICE_SUBSCRIBE,
 	/* From a replica. */
 	CN_SERVICE_WELCOME = 32,
 	CN_SERVICE_ATTACHED,
@@ -34,6 +36,8 @@ enum cn_service_frame_kind {
 	CN_SERVICE_CHUNK,
 	CN_SERVICE_PONG,
 	CN_SERVICE_GOODBYE,
+	CN_SERVICE_RESULT,
+	CN_SERVICE_PUBLISHED,
 	CN_SERVICE_KINDS_END
 };
 
@@ -78,6 +82,28 @@ enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
  */
 #define CN_FOLLOW_KEEPS_STATE 4u
 
+/** The position of a result. With the number 0 it lies before all results of that write. */
+struct cn_result_point {
+	uint64_t index, number;
+	uint64_t chain; /**< of the write's entry */
+};
+
+static inline struct cn_result_point cn_result_point_of(const struct cn_service_frame *f)
+{
+	return (struct cn_result_point){f->index, f->number, f->serial};
+}
+
+static inline bool cn_result_is_before(struct cn_result_point a, struct cn_result_point b)
+{
+	return a.index != b.index ? a.index < b.index : a.number < b.number;
+}
+
+/** @return the number that the result behind `last` has, if it is of the write at this index */
+static inline uint64_t cn_result_next_number(struct cn_result_point last, uint64_t index)
+{
+	return index == last.index ? last.number + 1 : 1;
+}
+
 /** Why a connection ends: the code of GOODBYE. */
 enum cn_service_goodbye {
 	CN_GOODBYE_NONE,
@@ -107,6 +133,9 @@ enum cn_service_goodbye {
 	CN_GOODBYE_SERVER_CERTIFICATE,
 	CN_GOODBYE_IDENTITIES_NOT_BEGUN,
 	CN_GOODBYE_READER,
+	CN_GOODBYE_BEHIND,
+	CN_GOODBYE_OTHER_RESULTS,
+	CN_GOODBYE_NO_RESULTS, /**< only a client finds that */
 	CN_GOODBYE_N
 };
 

@@ -39,6 +39,7 @@ void cn_server_accept(struct cn_server *s, struct cn_service_connection *c)
 	cn_list_init(&c->querying);
 	cn_list_init(&c->answerable);
 	cn_list_init(&c->following);
+	cn_list_init(&c->subscribed);
 	cn_list_add_tail(&s->all, &c->all);
 	cn_list_add_tail(&s->unwelcome, &c->unwelcome);
 	/* Connections that never speak must not keep a client with the key out. */
@@ -83,6 +84,8 @@ static void retire(struct cn_service_connection *c)
 	cn_server_delist_counted(&s->n_querying, &c->querying);
 	cn_list_del(&c->answerable);
 	cn_list_del(&c->following);
+	cn_server_delist_counted(&s->n_subscribers, &c->subscribed);
+	c->subscription.phase = CN_SUBSCRIPTION_OFF;
 	cn_server_dequeue(s, &c->requests, c->requests.len);
 	cn_server_dequeue(s, &c->queries, c->queries.len);
 	cn_buffer_free(&c->requests);
@@ -189,6 +192,7 @@ static void discarded(void *env)
 	cn_server_save_silences(s);
 	s->n_timers_open = 0;
 	cn_durable_queue_clear(&s->recent);
+	cn_results_clear(&s->results);
 }
 
 /* The server. */
@@ -201,6 +205,9 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 	s->replica = replica;
 	s->sessions = cn_durable_sessions(replica);
 	s->sessions->changed = session_changed;
+	if (host->limits.results != 0) {
+		s->sessions->publisher = (struct cn_sessions_publisher){s, cn_server_keep_result};
+	}
 	s->n_outage_sweeps = CN_SERVER_OUTAGE_SWEEPS;
 	s->timers_due_at = s->log_read_at = s->swept_at = CN_NEVER;
 	cn_list_init(&s->all);
@@ -212,6 +219,7 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 	cn_list_init(&s->querying);
 	cn_list_init(&s->answerable);
 	cn_list_init(&s->following);
+	cn_list_init(&s->subscribed);
 	cn_durable_ring_init(&s->recent.ring, recent, host->limits.recent);
 	cn_durable_observe(replica, &(struct cn_durable_observer){s, applied, discarded});
 }
@@ -224,6 +232,8 @@ void cn_server_fini(struct cn_server *s)
 	cn_assert(s->n_connections == 0 && s->n_clients == 0 && s->n_followers == 0);
 	cn_assert(s->n_requesting == 0 && s->n_querying == 0 && s->queued_len == 0);
 	cn_buffer_free(&s->silences);
+	cn_results_clear(&s->results);
+	s->sessions->publisher = (struct cn_sessions_publisher){0};
 	cn_durable_observe(s->replica, &(struct cn_durable_observer){0});
 }
 
@@ -298,6 +308,9 @@ static void serve_active(struct cn_server *s)
 		}
 		cn_server_transmit(c);
 		cn_server_consider_queries(c);
+		if (c->subscription.phase != CN_SUBSCRIPTION_OFF) {
+			cn_server_consider_results(c);
+		}
 		if (was_full && cn_server_has_room(c)) {
 			cn_server_notify(c, false);
 		}
@@ -317,6 +330,7 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	s->standing = cn_durable_standing(s->replica);
 	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
 	if (s->standing.n_reads_done != n_reads_done) {
+		s->n_unvisited = s->n_subscribers;
 		CN_LIST_FOREACH (struct cn_service_connection, c, &s->querying, querying) {
 			cn_server_notify(c, false);
 		}
@@ -330,6 +344,9 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	serve_active(s);
 	cn_server_admit(s);
 	cn_server_feed(s);
+	if (s->n_unvisited != 0) {
+		cn_server_send_results(s);
+	}
 	if (s->n_list_requests != 0) {
 		cn_server_list_sessions(s);
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A replica's side of the service: it turns clients' frames into entries and reads, sends replies
- * and the log, and writes the entries of timers and of expired sessions. Sans-I/O: the host owns
- * the sockets, and calls cn_server_step() before and after each cn_durable_tick().
+ * A replica's side of the service: it turns clients' frames into entries and reads, sends replies,
+ * results and the log, and writes the entries of timers and of expired sessions. Sans-I/O: the host
+ * owns the sockets, and calls cn_server_step() before and after each cn_durable_tick().
  *
  * Under load three rules hold. Signs of life never wait behind data: calls that cannot be handled
  * yet are queued, and the frames behind them are read (server_input.c). Requests enter the log in
@@ -16,6 +16,7 @@
 #include "ipc-shm/replication/consensus/service.h"
 #include "ipc-shm/replication/service/access.h"
 #include "ipc-shm/replication/service/frame.h"
+#include "ipc-shm/replication/service/results.h"
 #include "ipc-shm/replication/service/session_list.h"
 #include "ipc-shm/replication/service/times.h"
 #include "rings/base/list.h"
@@ -28,6 +29,7 @@ struct cn_server_limits {
 	size_t queued;      /**< calls of one connection that wait [bytes]; beyond `output`, */
 	size_t all_queued;  /**< only while those of all connections are below this */
 	size_t recent;  /**< applied entries that are kept for followers [bytes]; a power of 2 */
+	size_t results; /**< likewise for subscribers; 0: the replica can have none */
 	cn_ns sweep;    /**< between two checks of all timeouts */
 	cn_ns greeting; /**< for the handshake and HELLO; a GOODBYE; a snapshot's chunk */
 };
@@ -41,6 +43,7 @@ struct cn_server_limits {
 		.queued = 9u << 20,                  \
 		.all_queued = 64u << 20,             \
 		.recent = 16u << 20,                 \
+		.results = 64u << 20,                \
 		.sweep = CN_SERVER_SWEEP,            \
 		.greeting = CN_SERVER_GREETING})
 
@@ -68,7 +71,7 @@ struct cn_service_connection {
 		CN_CONNECTION_CLOSING /**< input is dropped, while the GOODBYE leaves */
 	} phase;
 	struct cn_list all, unwelcome, active, stalled, attaching, requesting, querying, answerable,
-		following;
+		following, subscribed;
 	cn_ns timeout;
 	cn_ns silence; /**< since the last input; NEW and CLOSING: since the phase began */
 	cn_ns blocked; /**< since the socket last took output */
@@ -108,6 +111,14 @@ struct cn_service_connection {
 		uint64_t offset;       /**< in the server's `recent`, */
 		uint64_t offset_index; /**< of this entry */
 	} feed;
+
+	struct cn_service_subscription {
+		enum { CN_SUBSCRIPTION_OFF, CN_SUBSCRIPTION_CONFIRMING, CN_SUBSCRIPTION_ON } phase;
+		struct cn_result_point last; /**< as in SUBSCRIBE */
+		uint64_t next;   /**< it knows that it has all results before this index */
+		uint64_t read;   /**< that the start waits for */
+		uint64_t offset; /**< of its next result in the server's `results` */
+	} subscription;
 };
 
 /** No operation but shake_hands() may call back into the server. */
@@ -179,6 +190,12 @@ struct cn_server {
 
 	size_t n_timers_open; /**< own entries */
 	cn_ns timers_due_at;  /**< since when one is due and none has fired; or CN_NEVER */
+
+	struct cn_results results;
+	struct cn_list subscribed; /**< in the order of their turns */
+	uint32_t n_subscribers;
+	uint32_t n_unvisited; /**< the first of them, for which there may be news */
+	cn_ns subscribers_at; /**< their next turn */
 
 	cn_ns feed_at; /**< the followers' next turn */
 	struct cn_durable_queue recent;

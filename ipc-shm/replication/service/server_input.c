@@ -30,7 +30,7 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 	const struct cn_service_hello *hello = (const void *)(f + 1);
 	struct cn_server *s = c->server;
 	const struct cn_store_state *identity = s->standing.identity;
-	struct cn_service_welcome welcome = {.version = CN_SERVICE_VERSION,
+	struct cn_service_welcome welcome = {.version = CN_SERVICE_VERSION_RESULTS,
 		.replica = identity->replica,
 		.group = {identity->group[0], identity->group[1]},
 		.founders = identity->founders};
@@ -159,6 +159,7 @@ static enum handling on_ping(struct cn_service_connection *c, const struct cn_se
 	}
 	c->is_ack_due |= c->needs_renewal;
 	cn_server_pong(c);
+	cn_server_tell_progress(c);
 	return TAKEN;
 }
 
@@ -199,6 +200,22 @@ static enum handling on_follow(struct cn_service_connection *c, const struct cn_
 	return TAKEN;
 }
 
+static enum handling on_subscribe(struct cn_service_connection *c, const struct cn_service_frame *f)
+{
+	const uint64_t *next = (const void *)(f + 1);
+	struct cn_server *s = c->server;
+
+	if (c->subscription.phase != CN_SUBSCRIPTION_OFF || *next < f->index) {
+		return refuse(c, CN_GOODBYE_MALFORMED);
+	}
+	c->subscription = (struct cn_service_subscription){.phase = CN_SUBSCRIPTION_CONFIRMING,
+		.last = cn_result_point_of(f),
+		.next = *next,
+		.read = cn_server_ask_read(s)};
+	cn_server_enlist_counted(&s->subscribed, &s->n_subscribers, &c->subscribed);
+	return TAKEN;
+}
+
 static enum handling on_frame(struct cn_service_connection *c, const struct cn_service_frame *f)
 {
 	if (c->phase == CN_CONNECTION_NEW) {
@@ -214,6 +231,8 @@ static enum handling on_frame(struct cn_service_connection *c, const struct cn_s
 		return on_query(c, f);
 	case CN_SERVICE_FOLLOW:
 		return on_follow(c, f);
+	case CN_SERVICE_SUBSCRIBE:
+		return on_subscribe(c, f);
 	case CN_SERVICE_PING:
 		return on_ping(c, f);
 	default:

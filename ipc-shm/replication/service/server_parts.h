@@ -143,8 +143,21 @@ void cn_server_save_silences(struct cn_server *s);
 uint64_t cn_server_oldest(const struct cn_server *s);
 /** Keeps an entry that was just applied, if there are followers. @role owner */
 void cn_server_keep_entry(struct cn_server *s, const struct cn_entry *entry);
+/** @return when the next turn is due, behind one that ends now. @role owner */
+cn_ns cn_server_next_turn(struct cn_server *s, cn_ns began);
 /** Gives the followers their turn, if it is due. @role owner */
 void cn_server_feed(struct cn_server *s);
+
+/* subscribers.c */
+
+/** For struct cn_sessions_publisher; `env` is the server. @return as its `keep`. @role owner */
+bool cn_server_keep_result(void *env, const void *data, size_t len);
+/** Has a subscriber wait for its turn, if it can take a result. @role owner */
+void cn_server_consider_results(struct cn_service_connection *c);
+/** Tells a subscriber that has all results how far that reaches, if that is news. @role owner */
+void cn_server_tell_progress(struct cn_service_connection *c);
+/** Gives the subscribers their turn, if it is due. @role owner */
+void cn_server_send_results(struct cn_server *s);
 
 /* timers.c */
 

@@ -53,7 +53,9 @@
 /** A step's time for handshakes is what all else has taken since the last: 0.1 to 20 ms. */
 #define CN_SERVER_HANDSHAKE_SLICE_MIN(sweep) ((sweep) / 1000)
 #define CN_SERVER_HANDSHAKE_SLICE_MAX(sweep) ((sweep) / 5)
-/** Between two turns of the followers. */
+/** One turn of the subscribers, after which the next ones wait: 1 ms. */
+#define CN_SERVER_SEND_SLICE(sweep) ((sweep) / 100)
+/** Between two turns of the followers, and between two of the subscribers. */
 #define CN_SERVER_FEED_PAUSE_MIN CN_MS(1)
 #define CN_SERVER_FEED_PAUSE_MAX CN_MS(20)
 

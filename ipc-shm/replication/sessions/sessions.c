@@ -81,7 +81,8 @@ void cn_sessions_reset(struct cn_sessions *all)
 	cn_buffer_free(&all->timers);
 	cn_buffer_free(&all->voids);
 	cn_buffer_free(&all->upgrades);
-	*all = (struct cn_sessions){.limits = all->limits, .changed = all->changed};
+	*all = (struct cn_sessions){
+		.limits = all->limits, .changed = all->changed, .publisher = all->publisher};
 }
 
 static void notify(const struct cn_sessions *all, struct cn_service_session *s)
@@ -184,6 +185,22 @@ cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *d
 	}
 	cn_assert(s->unread.len <= all->limits.unread && s->unread.len <= all->unread_len);
 	return s->state.end == 0 ? CS_OK : CS_ERR_NOT_EXIST;
+}
+
+/** Results stay out of `output`: a replica of 0.9.0 has none, and would be found to differ. */
+cs_error_t cn_sessions_publish(struct cn_sessions *all, const void *data, size_t len)
+{
+	if (all->applying == NULL) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (len > CORONET_REQUEST_MAX) {
+		return CS_ERR_TOO_BIG;
+	}
+	if (all->publisher.keep != NULL && !all->publisher.keep(all->publisher.env, data, len)) {
+		all->failed = true;
+		return CS_ERR_NO_MEMORY;
+	}
+	return CS_OK;
 }
 
 /* Operations. */

@@ -115,6 +115,11 @@ struct cn_sessions {
 	const struct coronet_write *applying;
 	/** Optional. A session with a connection has changed, or is about to lose it. */
 	void (*changed)(struct cn_service_session *session);
+	/** Optional. It keeps the results, which are no part of this state. */
+	struct cn_sessions_publisher {
+		void *env;
+		bool (*keep)(void *env, const void *data, size_t len); /**< false: no memory */
+	} publisher;
 };
 
 #define CN_SESSIONS_EMPTY ((struct cn_sessions){.limits = CN_SESSIONS_LIMITS})
@@ -182,6 +187,9 @@ bool cn_sessions_is_void(const struct cn_sessions *all, uint64_t index);
 
 /** @return as coronet_replica_reply(). @role owner */
 cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *data, size_t len);
+
+/** @return as coronet_replica_publish(). @role owner */
+cs_error_t cn_sessions_publish(struct cn_sessions *all, const void *data, size_t len);
 
 /** @return as coronet_replica_identity(). @role owner */
 cs_error_t cn_sessions_identity(const struct cn_sessions *all, uint64_t id, char *ret);

@@ -11,7 +11,8 @@
  * a version, and `timer_ms` the delay of all timers. `ballast` adds so many MiB to a snapshot, and
  * snapshot_begin() takes `snapshot_ms`. A query with data takes so many milliseconds. With `replay`
  * it only replays the directory, and prints the state. With `stray` each request gets a further
- * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison.
+ * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison. With
+ * `result_len` a write publishes the state, padded to that length, as often as its index modulo 3.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -27,7 +28,7 @@
 static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
-static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks, stray;
+static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks, stray, result_len;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -37,6 +38,19 @@ static void reply(uint64_t session, size_t len)
 	padded[0] = state;
 	rc = coronet_replica_reply(group, session, padded, len > sizeof state ? len : sizeof state);
 	require(rc == CS_OK || rc == CS_ERR_NOT_EXIST, "a reply is refused");
+}
+
+static void publish(void)
+{
+	static struct chain padded[CORONET_REQUEST_MAX / sizeof state + 1];
+
+	padded[0] = state;
+	require(coronet_replica_publish(group, padded, CORONET_REQUEST_MAX + 1) == CS_ERR_TOO_BIG,
+		"a result beyond the limit is taken");
+	for (uint64_t n = state.index % 3; n != 0; n--) {
+		require(coronet_replica_publish(group, padded, result_len) == CS_OK,
+			"a result is refused");
+	}
 }
 
 static void note_identity(const struct coronet_write *write)
@@ -58,6 +72,9 @@ static void apply(void *context, const struct coronet_write *write)
 	state.index = write->index;
 	state.hash = (state.hash + write->index) * (1000003 + 2 * (write->version + rules)) +
 		     trace_write(write);
+	if (result_len != 0) {
+		publish();
+	}
 	if (write->session != 0 && text("who") != NULL) {
 		note_identity(write);
 	}
@@ -224,6 +241,7 @@ int main(int argc, char **argv)
 	config.replicas = (uint32_t)strtoul(argv[3], NULL, 10);
 	apply_us = number_of("apply_us");
 	reply_len = number_of("reply_len");
+	result_len = number_of("result_len");
 	rules = number_of("rules");
 	timer_ms = number_of("timer_ms");
 	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;

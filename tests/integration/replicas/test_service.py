@@ -7,7 +7,6 @@ With --full there are 200 rounds, and every third fault strikes before the recov
 """
 
 import random
-import shutil
 import signal
 import time
 
@@ -15,26 +14,12 @@ import harness  # noqa: F401
 import chain_check
 import netns
 import vsrun
-from chain import PATIENCE, Chain
+from chain import Chain
 from checks import Failed, expect
 from dpdk_ring import hugepage_settings
 from ledger import QUICK
-from replica_faults import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
-
-
-def cut_off(g, dice, nodes, _settled):
-    """Each client reaches these nodes, the others, both or neither."""
-    sides = [nodes, others(g, nodes)]
-    for host in g.hosts:
-        for side in dice.sample((0, 1), dice.choice((0, 1, 1, 2))):
-            sides[side] = [*sides[side], host]
-    for place in g.cluster.nodes.values():
-        heard = {n for side in sides if place.id in side for n in side}
-        place.cut_from = {address for n, other in g.cluster.nodes.items() if n not in heard
-                          for address in (other.addr, g.ip(n))}
-        place.rules_apply()
-    time.sleep(dice.uniform(0.3, 1.5))
-    g.cluster.merge()
+from replica_faults import freeze, freeze_daemons, kill, kill_hosts, restart_daemons
+from service_faults import cut_off, lose_disk
 
 
 def kill_clients(g, dice, nodes, _settled):
@@ -54,20 +39,6 @@ def freeze_clients(g, dice, nodes, _settled):
     g.signal_clients(signal.SIGSTOP, *hosts)
     time.sleep(dice.uniform(0.7, 1.3))
     g.signal_clients(signal.SIGCONT, *hosts)
-
-
-def lose_disk(g, _dice, nodes, _settled):
-    """The sessions come back in a peer's log or snapshot."""
-    g.whole()
-    g.kill(nodes[0])
-    shutil.rmtree(g.directory(nodes[0]))
-    g.start(nodes[0])
-    g.whole()
-    # Its log may be short now, and a follower with a short session waits for no other.
-    index = g.last_write(f"replica{nodes[0]}")
-    for host in g.hosts:
-        vsrun.wait_for(lambda h=host: g.last_write(f"client{h}") >= index, PATIENCE,
-                       f"follower {host} stays behind")
 
 
 ALL = [(freeze_daemons, 1), (kill, 1), (kill_clients, 2), (cut_off, 1), (freeze_clients, 1),

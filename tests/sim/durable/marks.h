@@ -60,6 +60,8 @@
 	X(ANSWERED, "queries answered") \
 	X(TIMER, "timers fired") \
 	X(FOLLOWED, "writes followed") \
+	X(RESULT, "results that subscribers have got") \
+	X(BEHIND, "subscribers that were too far behind") \
 	X(MIRRORED, "snapshots that a mirror has received") \
 	X(FAILOVER, "connections that failed with open calls") \
 	X(VOID, "processes that knew of void entries") \

@@ -122,6 +122,12 @@ void service_save(struct slot *s);
 void service_end(void);
 void service_close(void);
 
+/* subscribers.c, if has_service */
+/** Publishes the results of a write. */
+void subscribers_publish(struct slot *s, const struct coronet_write *w);
+/** The program has a state that it has not computed. */
+void subscribers_note_load(struct slot *s);
+
 /* upgrade.c, if has_service */
 void upgrade_begin(uint64_t seed);
 void upgrade_configure(const struct slot *s, struct coronet_replica_config *config);

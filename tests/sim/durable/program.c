@@ -103,6 +103,7 @@ static void apply(void *context, const struct coronet_write *w)
 		/* No session has the id 0, so only the hashes of spans show this reply. */
 		(void)cn_sessions_reply(cn_durable_sessions(s->d), 0, rules, sizeof rules);
 		s->state.hash = cn_hash(s->state.hash, &w->version, sizeof w->version);
+		subscribers_publish(s, w);
 	}
 	if (is_in_history(s)) {
 		s->owes = CN_MAX(s->owes, w->index);
@@ -262,6 +263,9 @@ static void restore_end(void *context)
 		  status.base.index ==
 			  CN_MAX(s->state.index, cn_durable_sessions(s->d)->state.index));
 	s->whole = true;
+	if (has_service) {
+		subscribers_note_load(s);
+	}
 	/* Without a chunk the state is empty, until a brought one is fetched. */
 	if (s->n_restored != 0) {
 		cn_assert(s->n_restored == run.n_chunks || s->n_restored == BALLAST_CHUNKS);

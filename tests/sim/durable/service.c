@@ -170,13 +170,14 @@ void service_save(struct slot *s)
 
 void service_start(struct slot *s)
 {
-	const struct cn_server_limits server = {.clients = 4 + (uint32_t)below(16),
+	const struct cn_server_limits server = {.clients = 4 + SUBSCRIBERS + (uint32_t)below(16),
 		.followers = 4 + (uint32_t)below(4),
-		.unwelcome = 4 + (uint32_t)below(8),
+		.unwelcome = 4 + SUBSCRIBERS + (uint32_t)below(8),
 		.output = (size_t)256 << below(6),
 		.queued = (size_t)256 << below(8),
 		.all_queued = (size_t)1024 << below(8),
 		.recent = (size_t)1024 << below(4),
+		.results = subscribers_draw_cap(),
 		.sweep = run.limits.first_timeout / 4,
 		.greeting = 5 * run.limits.first_timeout};
 
@@ -184,6 +185,8 @@ void service_start(struct slot *s)
 	upgrade_start(s);
 	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
 	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
+	ports[s->idx].is_old = subscribers_draw_age();
+	subscribers_note_load(s);
 	access_start(s);
 }
 
@@ -200,6 +203,7 @@ void service_stop(struct slot *s, bool power_failure)
 
 cn_ns service_step(struct slot *s)
 {
+	ports[s->idx].is_old &= !is_healed();
 	return cn_sim_port_step(&ports[s->idx], chance(CN_PPM / 4) ? below(100) : SIZE_MAX);
 }
 
@@ -216,6 +220,7 @@ void service_begin(void)
 	}
 	access_begin();
 	clients_begin();
+	subscribers_begin();
 }
 
 static bool all_is_over(void)
@@ -242,11 +247,13 @@ static bool comes_true(bool (*condition)(void))
 void service_end(void)
 {
 	EXPECT(comes_true(clients_are_done), "V7", "a client makes no progress");
+	EXPECT(comes_true(subscribers_are_done), "V7", "a subscriber lacks a result");
 	if (access_is_on()) {
 		access_remove_names();
 		EXPECT(comes_true(access_is_enforced), "V8", "a session outlasts its name");
 	}
 	clients_kill();
+	subscribers_kill();
 	EXPECT(comes_true(all_is_over), "V7", "a session or a timer is left");
 	for (uint32_t i = 0; i < events.n && all_is_over(); i++) {
 		const struct event *e = &events.at[i];
@@ -260,6 +267,7 @@ void service_end(void)
 void service_close(void)
 {
 	clients_kill();
+	subscribers_kill();
 	for (uint32_t i = 0; i < SLOTS_MAX; i++) {
 		cn_buffer_free(&saved[i]);
 	}

@@ -5,6 +5,7 @@
  *
  *   service.c the replicas' side, and what the history says of sessions and timers
  *   clients.c the clients, and the predicates on what they see
+ *   subscribers.c the results, and those who read them
  *   access.c  the replicas' access files, and the predicates on identities
  *   upgrade.c new rules, with and without a version
  *
@@ -17,13 +18,17 @@
  * write's version is within its program's range, and the same in each replay, reply, follower and
  * mirror. V10: the version rises only with each voter's answer, and does rise then. V11: replies
  * are found to differ just if they do, and `ok-to-stop` then lets only that replica stop.
- * V4 and D2 hold beside that replica too, although its replay has other timers.
+ * V4 and D2 hold beside that replica too, although its replay has other timers. V12: a subscriber
+ * gets each result once and in order, and nothing else. V13: it is too far behind only for a cause.
+ * V14: an answer has exactly the writes up to its index.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H
 
 #include "tests/sim/durable/parts.h"
 #include "tests/sim/durable/sockets.h"
+
+#define SUBSCRIBERS 2u
 
 struct request {
 	uint32_t id;          /**< in run.writes */
@@ -66,5 +71,14 @@ void clients_begin(void);
 /** Whether all have their calls completed, and have followed to the end. */
 bool clients_are_done(void);
 void clients_kill(void);
+
+void subscribers_begin(void);
+/** @return the size of a new process's buffer of results [bytes] */
+size_t subscribers_draw_cap(void);
+/** @return whether a new process poses as one of a release without results */
+bool subscribers_draw_age(void);
+/** Whether all have got the last result. */
+bool subscribers_are_done(void);
+void subscribers_kill(void);
 
 #endif

@@ -24,17 +24,27 @@ static void free_if_closed(struct cn_sim_socket *s)
 	}
 }
 
+static void disguise(struct cn_sim_socket *s, struct cn_service_welcome *w)
+{
+	if (s->port->is_foreign) {
+		w->name[0]++;
+		w->group[0] = ~w->group[0];
+		w->group[1] = ~w->group[1];
+	}
+	if (s->port->is_old) {
+		w->version = CN_SERVICE_VERSION;
+		s->is_old = true;
+	}
+}
+
 static void host_transmit(struct cn_service_connection *c)
 {
 	struct cn_sim_socket *s = (struct cn_sim_socket *)c;
 	size_t len;
 
-	if (s->port->is_foreign && !s->is_welcomed && c->phase == CN_CONNECTION_WELCOMED) {
-		struct cn_service_welcome *w = (void *)(c->output.data + c->output.len - sizeof *w);
-
-		w->name[0]++;
-		w->group[0] = ~w->group[0];
-		w->group[1] = ~w->group[1];
+	if (!s->is_welcomed && c->phase == CN_CONNECTION_WELCOMED) {
+		disguise(s, (void *)(c->output.data + c->output.len -
+				     sizeof(struct cn_service_welcome)));
 	}
 	s->is_welcomed |= c->phase == CN_CONNECTION_WELCOMED;
 	len = move(&c->output, &s->down, s->port->window - s->down.len);

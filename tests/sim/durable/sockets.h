@@ -17,6 +17,7 @@ struct cn_sim_socket {
 	size_t early_len;          /**< the end of `down` was written behind a callback, */
 	cn_ns early_until;         /**< which returns only then */
 	bool is_welcomed, client_closed;
+	bool is_old;               /**< as its port was at the WELCOME */
 	bool up_hangs, down_hangs; /**< nothing arrives, not even a close */
 };
 
@@ -28,6 +29,7 @@ struct cn_sim_port {
 	size_t window;           /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
 	bool is_foreign;        /**< it greets as a replica of another group */
+	bool is_old;            /**< its WELCOME names the version that has no results */
 	cn_ns busy_until;       /**< its process is in a callback */
 	size_t n_pages, n_rows; /**< of the list of sessions that it has sent; of the last */
 };

@@ -64,6 +64,7 @@ struct cn_bed_replica {
 	uint32_t version; /**< likewise */
 	/** Its rules add these to a reply's length and a timer's tag. */
 	uint64_t odd_reply, odd_timer;
+	size_t result_len; /**< not 0: each request publishes a result of so many bytes */
 	uint32_t n_restores, n_snapshots;
 	uint32_t n_copies;   /**< a snapshot repeats the state so often */
 	uint32_t chunk_len;  /**< not 0: each of those is padded to so many bytes */

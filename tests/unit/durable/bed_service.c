@@ -33,6 +33,9 @@ static void apply(void *context, const struct coronet_write *w)
 	(void)cn_sessions_reply(all, request->to != 0 ? request->to : w->session, reply,
 		sizeof *reply +
 			(size_t)((request->reply_len + r->odd_reply) % CORONET_REQUEST_MAX));
+	if (r->result_len != 0) {
+		(void)cn_sessions_publish(all, reply, r->result_len);
+	}
 	if (request->delay != 0) {
 		(void)cn_sessions_wake_at(
 			all, w->time_ns + request->delay, w->index + r->odd_timer);
@@ -113,6 +116,7 @@ void cn_bed_client_poll(struct cn_bed_client *c)
 		c->n_writes += e.type == CORONET_CLIENT_WRITE;
 		c->versions = e.type == CORONET_CLIENT_WRITE ? 10 * c->versions + write.version
 							     : c->versions;
+		c->n_results += e.type == CORONET_CLIENT_RESULT;
 		c->n_chunks += e.type == CN_CLIENT_CHUNK;
 		if (e.type < CORONET_CLIENT_WRITE && e.len >= sizeof c->count) {
 			memcpy(&c->count, e.data, sizeof c->count);

@@ -28,7 +28,7 @@ struct cn_bed_client {
 	const struct cn_bed_replica *(*balancer)(
 		void);       /**< optional: its one address leads there */
 	uint64_t n_timeouts; /**< answers that are a failure */
-	uint64_t n_replies, n_done, n_answers, n_writes, n_chunks;
+	uint64_t n_replies, n_done, n_answers, n_writes, n_chunks, n_results;
 	uint64_t versions; /**< of the writes that it has followed, as decimal digits */
 	uint64_t count;    /**< of the last reply or answer */
 };

@@ -40,6 +40,9 @@ test('service_access', executable('test_service_access', 'test_service_access.c'
 test('service_backups', executable('test_service_backups', 'test_service_backups.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_results', executable('test_service_results', 'test_service_results.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('service_load', executable('test_service_load', 'test_service_load.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -33,6 +33,7 @@ CN_PUBLIC cs_error_t coronet_client_poll(coronet_client_t client, int timeout_ms
 	}
 	max = CN_MIN(max, BATCH_MAX);
 	if (client->protocol.follower.mode != CN_FOLLOWER_OFF &&
+		client->protocol.follower.mode != CN_FOLLOWER_RESULTS &&
 		cn_buffer_reserve(&client->writes, max * sizeof(struct coronet_write)) == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
@@ -113,6 +114,33 @@ CN_PUBLIC cs_error_t coronet_client_position(
 	return CS_OK;
 }
 
+CN_PUBLIC cs_error_t coronet_subscribe(coronet_client_t client, uint64_t from)
+{
+	return client != NULL ? flush(client, cn_service_client_subscribe(&client->protocol,
+						      (struct cn_result_point){.index = from}))
+			      : CS_ERR_INVALID_PARAM;
+}
+
+CN_PUBLIC cs_error_t coronet_subscribe_after(coronet_client_t client, const char *position)
+{
+	struct cn_result_point last;
+
+	return client != NULL && position != NULL && cn_position_parse_result(position, &last)
+		       ? flush(client, cn_service_client_subscribe(&client->protocol, last))
+		       : CS_ERR_INVALID_PARAM;
+}
+
+CN_PUBLIC cs_error_t coronet_result_position(
+	const struct coronet_client_event *event, char *position)
+{
+	if (event == NULL || position == NULL || event->type != CORONET_CLIENT_RESULT) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	cn_position_format_result(
+		(struct cn_result_point){event->index, event->number, event->serial}, position);
+	return CS_OK;
+}
+
 CN_PUBLIC cs_error_t coronet_client_keep(coronet_client_t client, uint64_t serial)
 {
 	if (client == NULL) {
@@ -184,7 +212,10 @@ CN_PUBLIC const char *coronet_client_explain(coronet_client_t client)
 	cn_address_list_name(&client->addresses, is_refused ? &client->refuser : &client->lost,
 		place, sizeof place);
 	cn_address_list_explain(&client->addresses, names, sizeof names);
-	if (p->error == CS_ERR_NO_SECTIONS) {
+	if (p->error == CS_ERR_NO_SECTIONS && p->follower.mode == CN_FOLLOWER_RESULTS) {
+		(void)snprintf(more, sizeof more,
+			" (this client has those before index %" PRIu64 ")", p->follower.next);
+	} else if (p->error == CS_ERR_NO_SECTIONS) {
 		(void)snprintf(more, sizeof more,
 			": index %" PRIu64 " is next, and the log begins at %" PRIu64,
 			p->follower.next, p->follower.oldest);

@@ -400,11 +400,12 @@ static cs_error_t open_ports(struct cn_service_listener *l, const char *address,
 }
 
 /** Clients leave a quarter of the process's descriptors to the log and the program. */
-static struct cn_server_limits own_limits(void)
+static struct cn_server_limits own_limits(const struct coronet_replica_config *config)
 {
 	struct cn_server_limits limits = CN_SERVER_LIMITS;
 	struct rlimit files;
 
+	limits.results = config->listen != NULL ? limits.results : 0;
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
 		limits.clients = (uint32_t)CN_MIN(limits.clients, files.rlim_cur / 8 * 5);
 		limits.unwelcome = (uint32_t)CN_MIN(limits.unwelcome, files.rlim_cur / 8 + 1);
@@ -415,7 +416,7 @@ static struct cn_server_limits own_limits(void)
 cs_error_t cn_service_listener_open(struct cn_replica_base *r, struct cn_durable *protocol,
 	const char *name, struct cn_service_listener **ret)
 {
-	const struct cn_server_limits limits = own_limits();
+	const struct cn_server_limits limits = own_limits(&r->config);
 	struct cn_service_listener *l = calloc(1, sizeof *l + limits.recent);
 	cs_error_t err;
 

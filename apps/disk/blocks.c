@@ -33,6 +33,9 @@ static bool load_block(struct cn_reading *how, uint8_t *buf, uint64_t block, boo
 	uint64_t entry = cn_table_get(block);
 
 	how->is_beyond_repair = cn_freeze_overlay(how->view, &entry, block, 1);
+	if (entry == CN_BLOCK_UNHASHED) {
+		return cn_journal_read(buf, block, how->source);
+	}
 	if (!(entry & CN_BLOCK_DATA)) {
 		memset(buf, 0, CN_BLOCK_LEN);
 		return !(entry & CN_BLOCK_UNKNOWN);
@@ -218,14 +221,13 @@ unsigned cn_blocks_load(void)
 	return cn_table_load() > cn_journal_load() ? cn_table_load() : cn_journal_load();
 }
 
-void cn_blocks_seal(const struct cn_checkpoint *checkpoint, uint64_t built)
+void cn_blocks_seal(const struct cn_checkpoint *checkpoint)
 {
 	pthread_mutex_lock(&checkpoint_lock);
 	pthread_mutex_lock(&cn_table_lock);
 	next_index = (struct cn_index){.form = checkpoint != NULL ? CN_INDEX_TABLE : CN_INDEX_EMPTY,
 		.checkpoint = checkpoint != NULL ? *checkpoint : (struct cn_checkpoint){0},
 		.root = cn_table_write(),
-		.built = built,
 		.last_written = cn_blocks_last_written};
 	cn_journal_seal();
 	pthread_mutex_unlock(&cn_table_lock);
@@ -243,7 +245,6 @@ void cn_blocks_commit(void)
 	}
 	if (next_index.form == CN_INDEX_TABLE &&
 		(has_new_root || last_index.form != CN_INDEX_TABLE ||
-			next_index.built != last_index.built ||
 			next_index.checkpoint.index != last_index.checkpoint.index)) {
 		cn_index_write(&next_index);
 	}

@@ -56,10 +56,9 @@ unsigned cn_blocks_load(void);
  * Begins a checkpoint, once the previous one has ended. Takes the lock.
  *
  * @param checkpoint of the present content; NULL leaves `index` as it is
- * @param built as in struct cn_index
  * @role any
  */
-void cn_blocks_seal(const struct cn_checkpoint *checkpoint, uint64_t built);
+void cn_blocks_seal(const struct cn_checkpoint *checkpoint);
 
 /** Stores what the same thread has sealed. Reads and changes go on meanwhile. @role any */
 void cn_blocks_commit(void);

@@ -31,7 +31,7 @@ uint64_t cn_copy_seal(void)
 	const struct cn_checkpoint at =
 		cn_copy.is_clipped ? (struct cn_checkpoint){0} : cn_copy.applied;
 
-	cn_blocks_seal(cn_copy.origin == CN_VOLUME_CHECKPOINTED ? &at : NULL, UINT64_MAX);
+	cn_blocks_seal(cn_copy.origin == CN_VOLUME_CHECKPOINTED ? &at : NULL);
 	return at.index;
 }
 
@@ -296,6 +296,8 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 	if (cn_copy.is_clipped) {
 		return false;
 	}
+	(void)cn_migration_hash(
+		offset / CN_BLOCK_LEN, cn_blocks_up_to(offset + len)); /* for speed */
 	n_sound =
 		cn_blocks_read(&(struct cn_reading){.source = CN_FROM_MEDIUM}, words, len, offset);
 	if (n_sound != len) {

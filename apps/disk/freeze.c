@@ -66,6 +66,11 @@ static void preserve_some(struct cn_frozen *view, uint64_t block, size_t n, bool
 	}
 	for (size_t i = 0; i < n && is_stored; i++) {
 		kept[i] = kept[i] ?: cn_table_get(block + i) ?: CN_BLOCK_UNFREED;
+		if (saves && kept[i] == CN_BLOCK_UNHASHED) {
+			kept[i] = cn_journal_read(data, block + i, CN_FROM_CACHE)
+					  ? cn_table_hash(data, block + i) ?: CN_BLOCK_UNFREED
+					  : CN_BLOCK_UNKNOWN;
+		}
 		if (saves && (kept[i] & (CN_BLOCK_DATA | CN_BLOCK_SAVED)) == CN_BLOCK_DATA) {
 			kept[i] |= CN_BLOCK_SAVED;
 			is_stored = !cn_journal_read(data, block + i, CN_FROM_CACHE) ||

@@ -23,7 +23,6 @@ struct cn_index {
 	bool is_outdated; /**< a volume without a table is known to lack writes */
 	struct cn_checkpoint checkpoint;
 	uint64_t root;         /**< of cn_table_write() */
-	uint64_t built;        /**< the table has the blocks before this one; UINT64_MAX: all */
 	uint64_t last_written; /**< a block that an older copy of the volume probably lacks */
 	/** CN_INDEX_WITNESSED: some blocks of a file that were written shortly before. */
 	struct {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The table at a start; see migration.h. No other thread runs yet, so it takes no lock. */
+/* Building the table; see migration.h. At a start no other thread runs, so that takes no lock. */
 #include "apps/disk/migration.h"
 
 #include "apps/disk/blocks.h"
@@ -8,34 +8,91 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
-/** Between the lines in the log, and between the checkpoints from which a start goes on [ms]. */
-#define PROGRESS_MS 5000u
+#define PROGRESS_MS 30000u /**< between the lines in the log */
 #define KEEP_TRIMS  "keep-trims"
 
-static void store_progress(const struct cn_checkpoint *checkpoint, uint64_t built)
+static void store_table(const struct cn_checkpoint *checkpoint)
 {
-	cn_blocks_seal(checkpoint, built);
+	cn_blocks_seal(checkpoint);
 	cn_blocks_commit();
 }
 
-/** Hashes some blocks of the medium. @param keeps_trims: what the table calls trimmed stays so */
-static void hash_blocks(uint64_t first, size_t n, bool keeps_trims)
+/** Reads up to CN_READ_BLOCKS_MAX blocks of the medium, and logs the progress. */
+static void read_entries(uint64_t first, size_t n, uint64_t *ret, const char *meanwhile)
 {
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	static uint8_t data[CN_READ_BLOCKS_MAX][CN_BLOCK_LEN];
-	const bool is_read = cn_volume_read(data, first, n, CN_FROM_MEDIUM);
+	static uint64_t due_ms;
+	bool is_read;
 
-	for (uint64_t i = 0, block = first; i < n; i++, block++) {
-		const uint64_t kept = cn_table_get(block);
-		const uint64_t found = is_read || cn_volume_read(data[i], block, 1, CN_FROM_MEDIUM)
-					       ? cn_table_hash(data[i], block)
-					       : CN_BLOCK_UNKNOWN;
+	if (cn_volume_next_data(first) >= first + n) {
+		memset(ret, 0, n * sizeof *ret);
+		return;
+	}
+	pthread_mutex_lock(&lock);
+	if (cn_disk_now_ms() >= due_ms) {
+		nbdkit_error("%s: reading the volume for its table of blocks: at MiB %" PRIu64
+			     " of %" PRIu64 "; %s",
+			cn_settings.dir, first * CN_BLOCK_LEN >> 20, cn_volume_size >> 20,
+			meanwhile);
+		due_ms = cn_disk_now_ms() + PROGRESS_MS;
+	}
+	is_read = cn_volume_read(data, first, n, CN_BESIDE_CACHE);
+	for (size_t i = 0; i < n; i++) {
+		ret[i] = is_read || cn_volume_read(data[i], first + i, 1, CN_FROM_MEDIUM)
+				 ? cn_table_hash(data[i], first + i)
+				 : CN_BLOCK_UNKNOWN;
+	}
+	pthread_mutex_unlock(&lock);
+}
 
-		if (found == kept || ((kept & CN_BLOCK_UNFREED) && keeps_trims)) {
+/** No block becomes unhashed again, so one that still is has not changed while it was read. */
+enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end)
+{
+	enum cn_migration_result result = CN_MIGRATION_NOT_NEEDED;
+	uint64_t found[CN_READ_BLOCKS_MAX];
+
+	pthread_mutex_lock(&cn_table_lock);
+	while (result != CN_MIGRATION_POSTPONED &&
+		(block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end) {
+		const size_t n = cn_disk_min(end - block, CN_READ_BLOCKS_MAX);
+
+		if (cn_table_get(block) != CN_BLOCK_UNHASHED) {
+			block = cn_table_run_end(block);
 			continue;
 		}
-		if ((kept & CN_BLOCK_UNFREED) && found != 0) {
+		pthread_mutex_unlock(&cn_table_lock);
+		read_entries(block, n, found, "this node serves meanwhile");
+		pthread_mutex_lock(&cn_table_lock);
+		result = CN_MIGRATION_DONE;
+		for (size_t i = 0; i < n; i++, block++) {
+			if (cn_table_load() >= 75) {
+				result = CN_MIGRATION_POSTPONED;
+			} else if (cn_table_get(block) == CN_BLOCK_UNHASHED) {
+				cn_table_set(block, block + 1, found[i]);
+			}
+		}
+	}
+	pthread_mutex_unlock(&cn_table_lock);
+	return result;
+}
+
+/** @param keeps_trims what the table calls trimmed stays so */
+static void adopt_blocks(uint64_t block, size_t n, bool keeps_trims)
+{
+	uint64_t found[CN_READ_BLOCKS_MAX];
+
+	read_entries(block, n, found, "this node serves when that is done");
+	for (size_t i = 0; i < n; i++, block++) {
+		const uint64_t kept = cn_table_get(block);
+
+		if (found[i] == kept || ((kept & CN_BLOCK_UNFREED) && keeps_trims)) {
+			continue;
+		}
+		if ((kept & CN_BLOCK_UNFREED) && found[i] != 0) {
 			cn_disk_exit(CN_EXIT_REFUSED,
 				"the volume has data at byte %" PRIu64
 				" that `table` calls trimmed. If the volume is this node's own, "
@@ -43,50 +100,36 @@ static void hash_blocks(uint64_t first, size_t n, bool keeps_trims)
 				"as zeros. To take the volume as it is, remove `table`",
 				block * CN_BLOCK_LEN);
 		}
-		cn_table_set(block, block + 1, found);
+		cn_table_set(block, block + 1, found[i]);
 	}
 }
 
-/** The first checkpoint bars the volume's own release, so a lack of room must show before it. */
-static void require_room_for_table(void)
+/**
+ * Marks each page of the table whose blocks have data, so that no page is needed yet. The
+ * checkpoint bars the volume's own release, so a lack of room must show before it.
+ */
+static void begin_migration(const struct cn_checkpoint *checkpoint)
 {
+	const uint64_t end = cn_volume_n_blocks();
 	uint64_t needed = 0;
 
-	for (uint64_t block = 0; (block = cn_volume_next_data(block)) < cn_volume_n_blocks();
-		block += CN_TABLE_ENTRIES - block % CN_TABLE_ENTRIES) {
-		needed += 2 * (uint64_t)CN_BLOCK_LEN;
+	for (uint64_t block = 0; (block = cn_volume_next_data(block)) < end;) {
+		const uint64_t first = block - block % CN_TABLE_ENTRIES;
+
+		block = cn_disk_min(first + CN_TABLE_ENTRIES, end);
+		cn_table_set(first, block, CN_BLOCK_UNHASHED);
+		needed += 2 * (uint64_t)(CN_BLOCK_LEN + CN_BLOCK_LEN / CN_TABLE_ENTRIES);
+		if (cn_table_load() >= 100) {
+			store_table(NULL);
+		}
 	}
-	if (needed + needed / 256 > cn_volume_free_space()) {
+	if (needed > cn_volume_free_space()) {
 		cn_disk_exit(CN_EXIT_FAILED,
 			"the volume's table of blocks needs %" PRIu64
 			" MiB there; free that much, or start the previous release again",
-			((needed + needed / 256) >> 20) + 1);
+			(needed >> 20) + 1);
 	}
-}
-
-/** @param checkpoint NULL: the volume has none, so a start begins again */
-static void build_table(const struct cn_checkpoint *checkpoint, uint64_t block, bool keeps_trims)
-{
-	const uint64_t end = cn_volume_n_blocks();
-
-	for (uint64_t due_ms = 0, hole = 0, n;; block += n) {
-		block = cn_table_find(block, cn_volume_next_data(block), CN_BLOCK_NONZERO);
-		if (block >= end) {
-			break;
-		}
-		if (cn_disk_now_ms() >= due_ms || cn_table_load() >= 100) {
-			store_progress(checkpoint, block);
-			nbdkit_error(
-				"%s: reading the volume for its table of blocks: at MiB %" PRIu64
-				" of %" PRIu64 "; this node serves when that is done",
-				cn_settings.dir, block * CN_BLOCK_LEN >> 20, cn_volume_size >> 20);
-			due_ms = cn_disk_now_ms() + PROGRESS_MS;
-		}
-		hole = hole > block ? hole : cn_disk_max(cn_volume_next_hole(block), block + 1);
-		n = cn_disk_min(hole - block, CN_READ_BLOCKS_MAX);
-		hash_blocks(block, n, keeps_trims);
-	}
-	store_progress(checkpoint, UINT64_MAX);
+	store_table(checkpoint);
 }
 
 /**
@@ -101,7 +144,17 @@ static void adopt_volume(uint64_t old_root, bool keeps_trims)
 
 	cn_table_begin(old_root);
 	cn_table_begin(cn_table_find(0, end, CN_BLOCK_UNFREED) != end ? old_root : 0);
-	build_table(NULL, 0, keeps_trims);
+	for (uint64_t block = 0, hole = 0, n;
+		(block = cn_table_find(block, cn_volume_next_data(block), CN_BLOCK_NONZERO)) < end;
+		block += n) {
+		hole = hole > block ? hole : cn_disk_max(cn_volume_next_hole(block), block + 1);
+		n = cn_disk_min(hole - block, CN_READ_BLOCKS_MAX);
+		adopt_blocks(block, n, keeps_trims);
+		if (cn_table_load() >= 100) {
+			store_table(NULL);
+		}
+	}
+	store_table(NULL);
 }
 
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found)
@@ -129,12 +182,9 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 			"repaired from the other nodes once they have their tables",
 			cn_settings.dir);
 		cn_table_set(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN);
-		store_progress(&found->checkpoint, UINT64_MAX);
-	} else if (found->built != UINT64_MAX) {
-		if (found->form != CN_INDEX_TABLE) {
-			require_room_for_table();
-		}
-		build_table(&found->checkpoint, found->built, true);
+		store_table(&found->checkpoint);
+	} else if (found->form != CN_INDEX_TABLE) {
+		begin_migration(&found->checkpoint);
 	} else {
 		cn_journal_recover();
 		cn_own_log_repair(found);

@@ -1,11 +1,23 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Opens the table at a start, and builds it for an adopted image or an earlier release's volume. */
+/*
+ * Opens the table at a start, and builds it for an adopted image or an earlier release's volume.
+ * That volume's node is a voter, so it serves at once, and its blocks are hashed later.
+ */
 #ifndef CN_DISK_MIGRATION_H
 #define CN_DISK_MIGRATION_H
 
 #include "apps/disk/volume.h"
 
-/** May read all of the volume's data. @param found of cn_volume_open() @role owner */
+enum cn_migration_result {
+	CN_MIGRATION_NOT_NEEDED,
+	CN_MIGRATION_DONE,
+	CN_MIGRATION_POSTPONED, /**< the table needs a checkpoint first */
+};
+
+/** Reads all of an adopted volume's data. @param found of cn_volume_open() @role owner */
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found);
+
+/** Hashes the unhashed blocks of a short range. Takes the lock, but not to read. @role any */
+enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end);
 
 #endif

@@ -3,6 +3,7 @@
 #include "apps/disk/repair.h"
 
 #include "apps/disk/journal.h"
+#include "apps/disk/migration.h"
 #include "apps/disk/reclaim.h"
 
 #include <inttypes.h>
@@ -50,6 +51,7 @@ static struct repair {
 static struct repair_round {
 	enum { NO_ROUND, FOR_READER, FOR_SUSPECT, FOR_PASS } purpose;
 	struct repair_head asked; /**< its history is 0 if no answer can count as ordered */
+	enum cn_migration_result migration; /**< of the window */
 	uint64_t end_ms, next;
 	uint32_t n_answers, n_ordered;
 	uint64_t n_repaired;
@@ -65,6 +67,11 @@ static struct repair_round {
 
 void cn_repair_init(uint64_t nonce, cn_repair_send_fn *send)
 {
+	pthread_mutex_lock(&cn_table_lock);
+	/* An interrupted migration goes on. */
+	repair.position =
+		cn_table_find(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN) % cn_volume_n_blocks();
+	pthread_mutex_unlock(&cn_table_lock);
 	repair.n_rounds = nonce;
 	repair.send = send;
 }
@@ -167,14 +174,19 @@ bool cn_repair_is_early(const void *message, size_t len)
 	return is_early;
 }
 
-/** The bytes go unverified: the asker may know a hash that this node's table has lost. */
+/**
+ * The bytes go unverified: the asker may know a hash that this node's table has lost. A block that
+ * is left unhashed would pass for a lost one, so that answer is not ordered.
+ */
 static void answer_question(struct repair_head *head)
 {
 	static uint8_t answer[sizeof *head + (size_t)WANTED_MAX * CN_BLOCK_LEN];
+	const bool is_hashed =
+		cn_migration_hash(head->first, head->first + WINDOW) != CN_MIGRATION_POSTPONED;
 
 	pthread_mutex_lock(&cn_table_lock);
 	head->kind = ANSWER;
-	if (head->history != repair.history || head->index > repair.index) {
+	if (!is_hashed || head->history != repair.history || head->index > repair.index) {
 		head->history = 0;
 	}
 	head->index = repair.index;
@@ -301,7 +313,9 @@ static void begin_round(uint64_t first, unsigned purpose, uint64_t now_ms)
 	struct repair_head head = {.kind = QUESTION, .round = ++repair.n_rounds, .first = first};
 	const uint64_t end = cn_disk_min(first + WINDOW, cn_volume_n_blocks());
 	const unsigned sought = CN_BLOCK_NONZERO | CN_BLOCK_IN_PAGE;
-	uint64_t block = first;
+	const enum cn_migration_result migration = cn_migration_hash(first, end);
+	/* The pass need not verify what it has just hashed. */
+	uint64_t block = migration != CN_MIGRATION_NOT_NEEDED && purpose == FOR_PASS ? end : first;
 
 	pthread_mutex_lock(&cn_table_lock);
 	while (head.n_wanted < WANTED_MAX && (block = cn_table_find(block, end, sought)) < end) {
@@ -319,9 +333,10 @@ static void begin_round(uint64_t first, unsigned purpose, uint64_t now_ms)
 		}
 	}
 	head.index = repair.index;
-	head.history = repair.history;
+	head.history = migration != CN_MIGRATION_POSTPONED ? repair.history : 0;
 	open_round = (struct repair_round){.purpose = purpose,
 		.asked = head,
+		.migration = migration,
 		.end_ms = now_ms + ROUND_MS,
 		.next = cn_table_find(block, cn_volume_n_blocks(), sought)};
 	pthread_mutex_unlock(&cn_table_lock);
@@ -369,10 +384,12 @@ static void advance_pass(const struct repair_round *r, uint64_t now_ms)
 		}
 		repair.is_hurried = true;
 		begin_pass();
-	} else if (r->purpose == FOR_PASS) {
+	} else if (r->purpose == FOR_PASS && r->migration != CN_MIGRATION_POSTPONED) {
 		repair.n_left -= cn_disk_min(repair.n_left, r->next - r->asked.first);
 		repair.position = r->next < cn_volume_n_blocks() ? r->next : 0;
-		repair.pass_at_ms = now_ms + (repair.is_hurried ? 0 : WINDOW_MS);
+		repair.pass_at_ms =
+			now_ms +
+			(repair.is_hurried || r->migration == CN_MIGRATION_DONE ? 0 : WINDOW_MS);
 		if (repair.n_left == 0) {
 			repair.pass_at_ms = now_ms + repair.pause_ms;
 			repair.pause_ms = cn_disk_min(4 * repair.pause_ms, PAUSE_MAX_MS);

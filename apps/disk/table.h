@@ -22,6 +22,8 @@ enum cn_block_flag {
 	CN_BLOCK_RESERVES = 8, /**< with UNFREED: it is to keep its space */
 	CN_BLOCK_IN_PAGE = 16, /**< no block has it; a search for it verifies each page */
 	CN_BLOCK_SAVED = 32,   /**< only in a backup's copy of the entry; see freeze.h */
+	/** A whole entry: the block is as a release without a table has left it, and is trusted. */
+	CN_BLOCK_UNHASHED = CN_BLOCK_UNKNOWN | CN_BLOCK_RESERVES,
 	CN_BLOCK_NONZERO = CN_BLOCK_DATA | CN_BLOCK_UNKNOWN,
 };
 

@@ -83,27 +83,33 @@ def upgraded_under_fio(disk, args):
     Volumes(disk).expect_repairs()
 
 
-def an_interrupted_migration_goes_on(disk, args):
+def a_migrating_node_is_a_voter(disk, args):
+    """Its medium needs a minute, and node 2 dies meanwhile. After a kill the migration goes on."""
     def places():
         return [int(mib) for mib in re.findall(r"at MiB (\d+) of", disk.errors(1))]
 
     with Volumes(disk) as volumes:
         model = Model(disk, args.build)
         start_old(disk, args)
-        volumes.write(3, 0, SIZE)
+        for at in range(0, disk.size, SIZE):
+            volumes.write(3, at, SIZE)
         volumes.stop(1)
         model.set("read_mb_per_s", 1, [1])
-        del disk.plugins[1]
-        with open(disk.socket(1) + ".log", "ab") as log:
-            disk.servers[1] = disk.cluster.popen(
-                1, disk.command(1), disk.cluster.nodes[1].kind.load_env(), stderr=log)
-        vsrun.wait_for(lambda: len(places()) > 1, 60, "no progress is logged")
+        upgrade(disk, 1)
+        disk.kill_servers(2)
+        volumes.write(3, disk.size - 1000, 500)
+        connect(disk, 1).expect(disk.size - 8192, volumes.content[-8192:])
+        expect(places() == [0], f"it has served only at MiB {places()}")
+        vsrun.wait_for(lambda: disk.file(1, "table").stat().st_blocks * 512 > 20 * 4096, 60,
+                       "nothing is hashed")
+        volumes.await_checkpoints(1)
         disk.kill_servers(1)
         model.set("read_mb_per_s", None)
-        reached = places()
+        n_before = len(places())
         disk.start(1)
         volumes.verify()
-        expect(places()[len(reached)] >= reached[-1] > 0, f"it has been at MiB {places()}")
+        vsrun.wait_for(lambda: len(places()) > n_before, 60, "the migration does not go on")
+        expect(places()[n_before] > 0, "it has begun again")
         volumes.expect_repairs()
 
 
@@ -247,11 +253,12 @@ def an_unfenced_disk_is_upgraded(disk, args):
 def main():
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
         upgraded_from_0_9_0, upgraded_under_fio, it_refuses_a_table,
-        an_interrupted_migration_goes_on, the_majority_corrects_earlier_damage,
+        the_majority_corrects_earlier_damage,
         an_outdated_volume_gets_no_hashes, two_old_files_outvote_nobody,
         the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
         a_new_disk_beside_an_unfenced_node,
-        an_unfenced_disk_is_upgraded)])
+        an_unfenced_disk_is_upgraded)] + [
+        part(a_migrating_node_is_a_voter, 8 * SIZE, (), totem=TOTEM)])
 
 
 if __name__ == "__main__":

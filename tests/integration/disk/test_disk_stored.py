@@ -13,7 +13,7 @@ import stored
 import vsrun
 from checks import expect
 from nbd_disk import NODES, connect, everywhere, part
-from volumes import MIB, Volumes
+from volumes import ALARM, MIB, Volumes
 
 TOTEM = {"token": 3000, "token_coefficient": 0}
 # The log knows nothing of this mark, so it would not survive a refill. No record writes there.
@@ -59,7 +59,8 @@ def opens(archive, disk):
         disk.kill_servers(*nodes)
         disk.start(*nodes)
         everywhere(disk, 0, b"today" + content[5:])
-        volumes.expect_repairs()
+        # A node that the log has filled lacks the mark, and the majority may have corrected that.
+        expect(not any(ALARM in disk.errors(node) for node in nodes), "a stored volume is repaired")
         expect(not any(folder.glob("disk*/volume.unknown")), "a volume was set aside")
         disk.kill_servers(*nodes)
 

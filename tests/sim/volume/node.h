@@ -17,7 +17,7 @@
 	X(cn_blocks_read) X(cn_blocks_next_data) X(cn_blocks_next_hole) X(cn_freeze_begin) \
 	X(cn_freeze_end) X(cn_reclaim_step) X(cn_repair_init) X(cn_repair_set_current) \
 	X(cn_repair_set_peers) X(cn_repair_tick) X(cn_repair_is_early) X(cn_repair_receive) \
-	X(cn_repair_demand) X(cn_repair_outcome) X(cn_repair_report)
+	X(cn_repair_demand) X(cn_repair_outcome) X(cn_repair_report) X(cn_table_get)
 /* clang-format on */
 
 /** What the module exports, under the name cn_node_code. */

@@ -35,10 +35,32 @@ static void put_bytes(int fd, const void *data, size_t len, uint64_t offset)
 	cn_assert(pwrite(fd, data, len, (off_t)offset) == (ssize_t)len);
 }
 
+/** An unknown block may lie below a page that is unreadable only until the next start. */
+static bool may_have_unhashed(struct cn_disk_node *node)
+{
+	bool found = false;
+
+	for (uint32_t spot = 0; spot < CN_N_SPOTS && node->is_migrating; spot++) {
+		for (uint64_t at = 0; at < CN_SPOT_LEN; at += CN_BLOCK_LEN) {
+			found |= cn_node_enter(node)->cn_table_get(
+					 (cn_world_spot(spot) + at) / CN_BLOCK_LEN) &
+				 CN_BLOCK_UNKNOWN;
+		}
+	}
+	return found;
+}
+
 static void take_checkpoint(struct cn_disk_node *node)
 {
+	const uint32_t n_yields = w->n_yields;
+	bool is_migrating;
+
+	w->n_yields = 0;
+	is_migrating = may_have_unhashed(node);
+	w->n_yields = n_yields;
 	(void)cn_node_enter(node)->cn_copy_seal();
 	node->code->cn_blocks_commit();
+	node->is_migrating &= is_migrating || node->medium.is_off;
 }
 
 /** All nodes run and catch up, and each takes a turn at its repair. */
@@ -180,7 +202,7 @@ static void damage(struct cn_disk_node *node, uint32_t spot)
 		}
 		w->marks[file == CN_FILE_VOLUME ? CN_MARK_DAMAGED_VOLUMES
 						: CN_MARK_DAMAGED_TABLES]++;
-		if (cn_draw(6) == 0) {
+		if (cn_draw(6) == 0 || (file == CN_FILE_VOLUME && node->is_migrating)) {
 			node->medium.unreadable[file] = at / CN_BLOCK_LEN;
 			return;
 		}
@@ -203,7 +225,7 @@ static void damage_busy_block(struct cn_disk_node *reader, uint32_t spot)
 	{
 		cn_node_apply(node, CN_LOG_MAX);
 		take_checkpoint(node);
-		if (!node->medium.is_off &&
+		if (!node->medium.is_off && !node->is_migrating &&
 			cn_world_may_harm(node, CN_FILE_VOLUME, at / CN_BLOCK_LEN) &&
 			cn_draw(4) != 0) {
 			put_bytes(node->medium.fds[CN_FILE_VOLUME], "damage", 6, at + 4000);
@@ -377,6 +399,7 @@ static void store_old_volumes(bool has_odd_one)
 				cn_world_spot_len(&w->content, spot), cn_world_spot(spot));
 		}
 		put_bytes(fds[CN_FILE_INDEX], &checkpoint, sizeof checkpoint, 0);
+		node->is_migrating = true;
 	}
 	if (has_odd_one) {
 		put_bytes(w->nodes[1].medium.fds[CN_FILE_VOLUME], "odd", 3,
@@ -480,6 +503,7 @@ static void run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *r
 	}
 	if (has_odd_one) {
 		await_pass();
+		take_checkpoint(&w->nodes[1]);
 	}
 	w->mail_loss_percent = (uint32_t)cn_draw(2) * 15;
 	for (uint32_t i = 0; i < N_STEPS && ret->n == 0; i++) {

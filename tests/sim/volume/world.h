@@ -59,6 +59,8 @@ struct cn_disk_node {
 	void *module;
 	const struct cn_node_code *code;
 	struct coronet_replica_config config;
+	bool is_migrating; /**< its stored table may have unhashed blocks, whose damage cannot show
+			    */
 	bool has_backup;
 	struct cn_frozen backup;
 	struct cn_content backup_content;

@@ -77,6 +77,7 @@ static const struct command {
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
 		"       coronet replica check GROUP         compare the replicas' states\n"
 		"       coronet replica trust GROUP ID      forget that it was found to differ\n"
+		"       coronet replica hand-over GROUP ID  make it the sequencer\n"
 		"       coronet replica upgrade GROUP [VERSION]  raise a service's version\n"
 		"       coronet replica snapshot GROUP      have all replicas take a snapshot\n"
 		"       coronet replica retire GROUP        stop reporting it as absent\n"

@@ -83,9 +83,11 @@ static void print_status(const struct coronet_replica_status *s)
 
 	printf("state=%s replicas=%" PRIu32 " current=%" PRIu32 " index=%" PRIu64 " donor=%" PRIu32
 	       " loaded=%" PRIu64 " backlog=%" PRIu64 " restarts=%" PRIu64 " refused=%" PRIu64
-	       " rollbacks=%" PRIu64 " reason=%" PRIu32 " epoch=%" PRIu64 " logged=%" PRIu64 "\n",
+	       " rollbacks=%" PRIu64 " reason=%" PRIu32 " epoch=%" PRIu64 " logged=%" PRIu64
+	       " sequencer=%" PRIu32 "\n",
 		states[s->state], s->replicas, s->current, s->index, s->donor.node, s->loaded,
-		s->backlog, s->restarts, s->refused, s->rollbacks, s->reason, s->epoch, s->logged);
+		s->backlog, s->restarts, s->refused, s->rollbacks, s->reason, s->epoch, s->logged,
+		s->sequencer);
 }
 
 static void execute(coronet_group_t group, const struct console_service *service, const char *line)

@@ -53,7 +53,7 @@ enum cn_election_cause {
 	CN_ELECT_TIMEOUT = 4,   /**< something was open, and nothing moved */
 	CN_ELECT_SUSPICION = 5, /**< the sequencer did not answer */
 	CN_ELECT_RESIGN = 6,    /**< the sequencer lags, differs, is full or was removed */
-	CN_ELECT_HAND_OVER = 7, /**< the sequencer has stopped as planned */
+	CN_ELECT_HAND_OVER = 7, /**< the sequencer has stopped as planned, or another was chosen */
 	CN_ELECT_TAKEOVER = 8,  /**< a writer replaces an idle sequencer */
 	CN_ELECT_MODE = 9,      /**< between direct and ordered epochs */
 	CN_ELECT_DISK = 10,     /**< the directory was loaded again after a failure */

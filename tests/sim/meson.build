@@ -158,6 +158,7 @@ dep_sim_sockets = declare_dependency(dependencies: dep_service,
   link_with: static_library('sim_sockets', 'durable/sockets.c', dependencies: dep_service))
 sim_durable_deps = [dep_sim, dep_sim_sockets, dep_simfs, dep_coronet_status]
 sim_durable_lib = static_library('sim_durable', 'durable/admin.c', 'durable/clients.c',
+  'durable/hand_over.c',
   'durable/compare.c', 'durable/datagrams.c', 'durable/disk.c', 'durable/ending.c',
   'durable/link.c', 'durable/operator.c', 'durable/program.c', 'durable/reports.c',
   'durable/access.c', 'durable/run.c', 'durable/service.c', 'durable/strikes.c', 'seeds.c',

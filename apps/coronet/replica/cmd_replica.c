@@ -47,6 +47,7 @@ static const struct verb {
 	{"snapshot", cn_replica_cmd_snapshot, "t", "GROUP", NOTHING},
 	{"check", cn_replica_cmd_check, "t", "GROUP", NOTHING},
 	{"trust", cn_replica_cmd_trust, "t", "GROUP", ID},
+	{"hand-over", cn_replica_cmd_hand_over, "t", "GROUP", ID},
 	{"retire", cn_replica_cmd_retire, "t", "GROUP", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", "DIRECTORY", NOTHING},
 	{"convert", cn_replica_cmd_convert, "", "DIRECTORY", NOTHING},

@@ -99,6 +99,11 @@ static void explain(const struct cn_replica_inquiry *inquiry, enum echo echo)
 	} else if (echo == REPEATED) {
 		(void)cn_replica_cmd_fail(
 			"%s: the replicas have stopped answering; %s", name, effect);
+	} else if (echo == SILENCE && inquiry->request.change == CN_DURABLE_HAND_OVER) {
+		(void)cn_replica_cmd_fail(
+			"%s: replica %u does not answer; it hangs, and the request "
+			"may still take effect; or it runs 0.9.0, and needs an upgrade",
+			name, inquiry->addressee);
 	} else if (inquiry->addressee != 0) {
 		(void)cn_replica_cmd_fail("%s: replica %u does not answer; it is stopped or hung; "
 					  "%s; see coronet groups",

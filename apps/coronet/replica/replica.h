@@ -53,6 +53,8 @@ int cn_replica_cmd_snapshot(const struct cn_replica_args *args);
 /** `coronet replica check`. @return see above @role any */
 int cn_replica_cmd_check(const struct cn_replica_args *args);
 
+/** `coronet replica hand-over`. @return see above @role any */
+int cn_replica_cmd_hand_over(const struct cn_replica_args *args);
 /** `coronet replica trust`. @return see above @role any */
 int cn_replica_cmd_trust(const struct cn_replica_args *args);
 

@@ -68,7 +68,11 @@ struct coronet_replica_status {
 	uint64_t epoch;  /**< durable: grows with each election */
 	uint64_t logged; /**< durable: index of the last write in its own log on disk */
 	uint32_t voters; /**< durable: how many replicas vote, running or not; 0: not known yet */
-	uint32_t reserved[1]; /**< zero */
+	/**
+	 * Durable: the id of the replica that orders the writes; 0 during an election, or while the
+	 * ring orders them. It is no lock: a replica that is cut off learns of a successor late.
+	 */
+	uint32_t sequencer;
 };
 
 #endif

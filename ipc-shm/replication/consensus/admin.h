@@ -19,13 +19,14 @@
 /** Likewise: `coronet replica recover` has appended the set, and an epoch's first entry before. */
 #define CN_VOTERS_RECOVERED 2u
 
-/** The last three are answered with a struct cn_upgrade_reply. */
+/** The last four are answered with a struct cn_upgrade_reply. */
 enum cn_durable_change {
 	CN_DURABLE_ADD = 1,
 	CN_DURABLE_REMOVE = 2,
 	CN_DURABLE_UPGRADE = 3,
 	CN_DURABLE_SNAPSHOT = 4,
-	CN_DURABLE_TRUST = 5 /**< only the replica with that id answers */
+	CN_DURABLE_TRUST = 5,    /**< only the replica with that id answers */
+	CN_DURABLE_HAND_OVER = 6 /**< likewise */
 };
 
 struct cn_durable_request {

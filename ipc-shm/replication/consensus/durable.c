@@ -272,6 +272,9 @@ void cn_durable_message(
 		cn_durable_on_snapshot_request(d, &m.request);
 	} else if (m.header.kind == CN_DURABLE_REQUEST && m.request.change == CN_DURABLE_TRUST) {
 		cn_durable_on_trust(d, &m.request);
+	} else if (m.header.kind == CN_DURABLE_REQUEST &&
+		   m.request.change == CN_DURABLE_HAND_OVER) {
+		cn_direct_on_hand_over_request(d, &m.request);
 	} else if (m.header.kind == CN_DURABLE_REQUEST) {
 		cn_durable_on_request(d, &m);
 	} else if (m.header.kind == CN_DURABLE_CHECK) {
@@ -300,10 +303,11 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_reports_tick,
 		cn_durable_group_tick, cn_durable_service_tick, cn_durable_upgrade_tick,
 		cn_durable_snapshot_request_tick, cn_direct_fallback_tick, cn_direct_choice_tick,
-		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
-		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_digest_tick,
-		cn_direct_sequencer_tick, cn_durable_log_tick, cn_durable_health_tick,
-		cn_spans_tick, cn_durable_fitness_tick, cn_durable_past_tick, cn_direct_transmit};
+		cn_direct_hand_over_tick, cn_durable_election_tick, cn_durable_voters_tick,
+		cn_durable_donor_tick, cn_durable_receiver_tick, cn_durable_snapshot_tick,
+		cn_durable_digest_tick, cn_direct_sequencer_tick, cn_durable_log_tick,
+		cn_durable_health_tick, cn_spans_tick, cn_durable_fitness_tick,
+		cn_durable_past_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->direct.late = now - cn_ns_min(now, d->wake_at);

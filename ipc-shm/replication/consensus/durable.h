@@ -102,7 +102,6 @@ struct cn_durable_status {
 	cn_ns last_sync_ns; /**< without the time of other requests */
 	enum cn_replica_warning warning;
 	enum cn_replica_mode mode;
-	uint32_t sequencer;
 	struct cn_service_report service;
 	struct cn_past_report past;
 };

@@ -82,6 +82,7 @@ static void publish(struct cn_durable *d)
 		.n_served = d->donor.n_served,
 		.flags = (cn_durable_offers_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
 			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0) |
+			 (d->direct.choice.is_chosen ? CN_RECORD_CHOSEN : 0) |
 			 (d->pace.lags ? CN_RECORD_LAGS : 0) | cn_durable_version_flags(d)};
 
 	cn_assert(log->stored.promise == r.epoch);

@@ -143,7 +143,7 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 		return;
 	}
 	ret->mode = d->election.mode;
-	ret->sequencer = sequencer_id(d);
+	ret->base.sequencer = sequencer_id(d);
 	ret->base.replicas = cn_durable_voters_present(d);
 	for (uint32_t i = 0; i < voters->n; i++) {
 		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
@@ -226,7 +226,7 @@ void cn_durable_report(
 		.wait_ns = s->wait_ns,
 		.warning = s->warning,
 		.mode = (uint8_t)s->mode,
-		.sequencer = s->sequencer,
+		.sequencer = s->base.sequencer,
 		.service = s->service,
 		.sections.past = s->past};
 	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What travels for `coronet replica upgrade`, `snapshot` and `trust`; see admin.h. */
+/* What travels for `coronet replica upgrade`, `snapshot`, `trust` and `hand-over`; see admin.h. */
 #ifndef CN_DURABLE_UPGRADE_WIRE_H
 #define CN_DURABLE_UPGRADE_WIRE_H
 
@@ -30,10 +30,17 @@ enum cn_upgrade_outcome {
 	/* A snapshot waits. */
 	CN_UPGRADE_UNSTORED, /**< for coronet_replica_stored() */
 	CN_UPGRADE_FAILING,  /**< it has failed, and is tried again */
+	/* A hand-over to replica `id` is refused. */
+	CN_UPGRADE_ORDERED, /**< the ring orders the writes, so there is no sequencer */
+	CN_UPGRADE_NO_VOTER,
+	CN_UPGRADE_DIFFERS,
+	/* A hand-over waits. */
+	CN_UPGRADE_NO_MAJORITY,
+	CN_UPGRADE_BEHIND, /**< it catches up, or its disk is slow, full or being repaired */
 	CN_UPGRADE_N_OUTCOMES
 };
 
-/** Each replica's reply to CN_DURABLE_UPGRADE, CN_DURABLE_SNAPSHOT and CN_DURABLE_TRUST. */
+/** A replica's reply to CN_DURABLE_UPGRADE and the later requests of admin.h. */
 struct cn_upgrade_reply {
 	uint64_t nonce;
 	uint32_t outcome; /**< enum cn_upgrade_outcome */

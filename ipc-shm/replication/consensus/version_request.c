@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The life of a request of `coronet replica upgrade`, `snapshot` or `trust`, which is repeated. */
+/* A repeated request of `coronet replica upgrade`, `snapshot`, `trust` or `hand-over`. */
 #include "ipc-shm/replication/consensus/parts.h"
 
 bool cn_version_request_renew(struct cn_version_request *request, uint64_t nonce)

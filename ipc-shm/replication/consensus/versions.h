@@ -4,14 +4,7 @@
 #define CN_DURABLE_VERSIONS_H
 
 #include "ipc-shm/replication/consensus/state.h"
-
-/** An administrator's last request of one kind. */
-struct cn_version_request {
-	uint64_t nonce; /**< 0: there is none */
-	enum cn_upgrade_outcome outcome;
-	bool reply_is_due;
-	cn_ns expires; /**< CN_NEVER until the next tick */
-};
+#include "ipc-shm/replication/consensus/version_request.h"
 
 struct cn_durable_versions {
 	/* upgrade.c */
@@ -28,16 +21,6 @@ struct cn_durable_versions {
 	uint64_t loaded; /**< the log's last index at the start */
 	struct cn_version_conflict conflict;
 };
-
-/* version_request.c */
-
-/** Notes an administrator's request, or its repetition. @return whether it is new. @role owner */
-bool cn_version_request_renew(struct cn_version_request *request, uint64_t nonce);
-/** @return whether the request is neither answered for good nor abandoned. @role owner */
-bool cn_version_request_is_open(struct cn_durable *d, struct cn_version_request *request);
-/** Sends the reply if one is due; `reply` has what is particular to its kind. @role owner */
-void cn_version_request_reply(
-	struct cn_durable *d, struct cn_version_request *request, struct cn_upgrade_reply reply);
 
 /* upgrade.c */
 

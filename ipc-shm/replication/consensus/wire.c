@@ -139,8 +139,10 @@ static bool valid_request(const struct cn_durable_request *r)
 	if (r->change == CN_DURABLE_UPGRADE || r->change == CN_DURABLE_SNAPSHOT) {
 		return r->nonce != 0;
 	}
-	return r->id != 0 && (r->change == CN_DURABLE_ADD || r->change == CN_DURABLE_REMOVE ||
-				     (r->change == CN_DURABLE_TRUST && r->nonce != 0));
+	return r->id != 0 &&
+	       (r->change == CN_DURABLE_ADD || r->change == CN_DURABLE_REMOVE ||
+		       ((r->change == CN_DURABLE_TRUST || r->change == CN_DURABLE_HAND_OVER) &&
+			       r->nonce != 0));
 }
 
 static bool valid_plan(const struct cn_upgrade_plan *plan)

@@ -189,7 +189,8 @@ enum cn_durable_record_flag {
 	CN_RECORD_SEQUENCES = 2,
 	CN_RECORD_LAGS = 4,      /**< the apply() of a service is behind the commit; see pace.h */
 	CN_RECORD_UNCHECKED = 8, /**< a non-voter has yet to compare its range with the group's */
-	CN_RECORD_LACKS_0 = 16   /**< with that: its range begins above version 0 */
+	CN_RECORD_LACKS_0 = 16,  /**< with that: its range begins above version 0 */
+	CN_RECORD_CHOSEN = 32    /**< an administrator has made it the sequencer */
 };
 
 /** The sender's log equals the history of `epoch` up to `logged`, and is on its disk. */

@@ -354,6 +354,9 @@ void ending_run(void)
 		if (run.own_state) {
 			check_received_snapshots();
 		}
+		if (run.sim->check.n == 0) {
+			hand_over_try();
+		}
 		if (!has_service && run.sim->opt.seed % 4 == 1 && run.sim->check.n == 0) {
 			small_disks_try();
 		}

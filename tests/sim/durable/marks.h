@@ -17,6 +17,7 @@
 	X(OVERTAKEN, "ticks in which a message waited for its election") \
 	X(MAJORITY, "replicas that failed beside a working majority and a stalled ring") \
 	X(HANDED_OVER, "sequencers that handed over") \
+	X(CHOSEN, "sequencers that an administrator chose") \
 	X(TRUNCATED, "logs truncated") \
 	X(FETCHED, "entries fetched from a peer") \
 	X(SNAPSHOT, "own snapshots") \

@@ -182,6 +182,12 @@ void admin_begin(void);
 /** Checks a set that this replica offers. */
 void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer);
 
+/* hand_over.c */
+/** Has an administrator choose sequencers amid the faults, in some runs. */
+void hand_over_begin(void);
+/** Chooses a sequencer in those runs, once all replicas work. */
+void hand_over_try(void);
+
 /* compare.c */
 void compare_begin(void);
 /** The program's digest(). */

@@ -395,6 +395,7 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	}
 	cn_faults_begin(run.sim->faults);
 	strikes_begin();
+	hand_over_begin();
 	faulty_begin(seed);
 	run.compares = seed % 4 == 3;
 	if (run.compares) {

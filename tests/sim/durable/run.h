@@ -12,6 +12,7 @@
  *   disk.c     executes the store's requests, after a delay
  *   program.c  the replicated program, and the predicates on what it sees
  *   admin.c    changes of the set, and the predicate on them
+ *   hand_over.c `coronet replica hand-over`, and the predicate on it
  *   compare.c  `coronet replica check`, and the predicate on its verdicts
  *   faulty.c   programs with faulty replies, and the predicate on the guards
  *   small_disks.c the same predicate with too little room for a snapshot
@@ -35,6 +36,8 @@
  * D20: in a shortage, a log stops only at the limits in the manual, with or without a restart.
  * D21: a snapshot that has filled a disk is not soon tried again with the same state and room.
  * D22: empty replicas begin no group while the daemons' record of it exists.
+ * D23: a sound voter that an administrator names becomes the sequencer, and stays so beside a
+ * writer.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H

@@ -276,7 +276,7 @@ static double measure(uint32_t n_groups)
 
 	for (struct replica *r = replicas; r < end; r++) {
 		cn_durable_describe(r->d, &status);
-		r->writes = status.sequencer == r->self.node;
+		r->writes = status.base.sequencer == r->self.node;
 		wake(r, 0);
 	}
 	cn_sim_until(sim, sim->now + DURATION / 4);

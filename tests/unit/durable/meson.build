@@ -20,6 +20,9 @@ test('durable_check', executable('test_durable_check', 'test_durable_check.c',
 test('durable_direct', executable('test_durable_direct', 'test_durable_direct.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_hand_over', executable('test_durable_hand_over', 'test_durable_hand_over.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_hot', executable('test_durable_hot', 'test_durable_hot.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -10,7 +10,7 @@
 /** So many blocks are more than the sequencer's buffer holds. */
 #define OVERRUN 80u
 
-#define assert_sequencer(r, of) assert_int_equal(cn_bed_status(r).sequencer, (of)->config.id)
+#define assert_sequencer(r, of) assert_int_equal(cn_bed_status(r).base.sequencer, (of)->config.id)
 
 /** The last data that was lost. */
 static struct {

@@ -61,7 +61,7 @@ static void begin_ring(bool is_hot, cn_ns delay, cn_ns disk_delay)
 		start(r);
 	}
 	cn_bed_run(CN_SEC(1));
-	assert_int_equal(cn_bed_status(c).sequencer, a->config.id);
+	assert_int_equal(cn_bed_status(c).base.sequencer, a->config.id);
 	b->disk_delay = c->disk_delay = disk_delay;
 	write_in_turn(40);
 	traffic = (struct traffic){0};

@@ -187,7 +187,7 @@ static void two_odd_replicas_take_no_turns(void **state)
 	epoch = c->d->election.epoch;
 	cn_bed_serve(CN_SEC(5));
 	assert_int_equal(c->d->election.epoch, epoch);
-	assert_true(cn_bed_status(c).sequencer > 2);
+	assert_true(cn_bed_status(c).base.sequencer > 2);
 }
 
 /* Its state. */

@@ -14,7 +14,7 @@
 /** The waits before a suspicion and before a takeover double so often. */
 #define DOUBLINGS_MAX 5u
 
-static bool all_have_datagrams(const struct cn_durable *d)
+bool cn_direct_is_possible(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		if (!d->group.peers[i].has_datagrams) {
@@ -77,7 +77,7 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 	const struct cn_direct_choice *c = &d->direct.choice;
 
 	/* A joiner that knows nobody yet cannot name the sequencer, or tell who has datagrams. */
-	if (!all_have_datagrams(d) || (d->group.n_peers == 0 && !cn_durable_in_epoch(d))) {
+	if (!cn_direct_is_possible(d) || (d->group.n_peers == 0 && !cn_durable_in_epoch(d))) {
 		return CN_DURABLE_PROPOSE;
 	}
 	p->passed_over = c->passed_over;
@@ -120,6 +120,7 @@ void cn_direct_reset_choice(struct cn_durable *d)
 
 	cn_assert(d->election.phase == CN_ELECTION_DECIDED);
 	c->passed_over = c->n_own_writes = c->n_pings = 0;
+	c->is_chosen &= d->election.sequencer == d->host.incarnation;
 	c->quiet_since = d->host.clock(d->host.env);
 }
 
@@ -179,14 +180,27 @@ static void resign_if_due(struct cn_durable *d)
 	}
 }
 
-/** A write of the sequencer saves one hop. */
-static bool should_take_over(const struct cn_durable *d)
+bool cn_direct_could_take_over(const struct cn_durable *d)
+{
+	return cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d);
+}
+
+/** A write of the sequencer saves one hop, but that is no reason to undo an administrator's choice.
+ */
+static bool should_take_over(struct cn_durable *d)
 {
 	const struct cn_direct_choice *c = &d->direct.choice;
-	const cn_ns wait = CN_TIME_TAKEOVER(d) << c->n_takeovers;
+	const struct cn_durable_peer *sequencer;
 
-	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->writer_since + wait &&
-	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d);
+	if (c->n_own_writes < TAKEOVER_MESSAGES ||
+		d->now < c->writer_since + (CN_TIME_TAKEOVER(d) << c->n_takeovers)) {
+		return false;
+	}
+	sequencer = cn_durable_peer(d, d->election.sequencer);
+	if (sequencer != NULL && (sequencer->record.flags & CN_RECORD_CHOSEN)) {
+		return false;
+	}
+	return cn_direct_could_take_over(d);
 }
 
 static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_peer *sequencer)
@@ -262,10 +276,10 @@ void cn_direct_choice_tick(struct cn_durable *d)
 		/* The proposer alone knows why the epoch is ordered. An upgrade commits first. */
 		if (e->proposer == d->host.incarnation && cn_durable_in_epoch(d) &&
 			(!e->upgrades || d->history.commit >= d->history.opened) &&
-			all_have_datagrams(d)) {
+			cn_direct_is_possible(d)) {
 			call_election(d, CN_ELECT_MODE);
 		}
-	} else if (!all_have_datagrams(d)) {
+	} else if (!cn_direct_is_possible(d)) {
 		call_election(d, CN_ELECT_MODE);
 	} else if (!cn_durable_in_epoch(d)) {
 		return;

@@ -10,7 +10,7 @@
  *   follower.c             reading the streams
  *   throttle.c             room on full links for a voter that returns
  *   choice.c               the mode and the sequencer of the next epoch, and when to call for one
- *   hand_over.c            a sequencer that stops as planned
+ *   hand_over.c            a sequencer that stops as planned, or that an administrator chooses
  *   fallback.c             ordered epochs while the network does not carry a stream
  */
 #ifndef CN_DURABLE_DIRECT_H
@@ -18,6 +18,7 @@
 
 #include "ipc-shm/replication/consensus/direct/datagram.h"
 #include "ipc-shm/replication/consensus/meter.h"
+#include "ipc-shm/replication/consensus/version_request.h"
 
 struct cn_durable_peer;
 
@@ -81,6 +82,7 @@ struct cn_direct_choice {
 	cn_ns suspected_at;
 	uint32_t n_own_writes; /**< messages, since the sequencer's last */
 	cn_ns writer_since;
+	bool is_chosen; /**< this sequencer is an administrator's choice, so no writer takes over */
 };
 
 /** fallback.c */
@@ -102,6 +104,7 @@ struct cn_durable_direct {
 	struct cn_direct_throttle throttle;
 	struct cn_direct_choice choice;
 	struct cn_direct_fallback fallback;
+	struct cn_version_request hand_over; /**< to this replica */
 };
 
 /* connection.c */
@@ -160,6 +163,10 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *voters);
 /** Calls an election that passes the sequencer over. @role owner */
 void cn_direct_depose(struct cn_durable *d, enum cn_election_cause cause);
+/** @return whether the ring and all replicas here allow a direct epoch. @role owner */
+bool cn_direct_is_possible(const struct cn_durable *d);
+/** @return whether this replica is ready, and would not resign as the sequencer. @role owner */
+bool cn_direct_could_take_over(const struct cn_durable *d);
 /** A proposal has won, which ends this replica's own call for one. @role owner */
 void cn_direct_note_proposal(struct cn_durable *d);
 /** A new epoch's sequencer starts without suspicion. @role owner */
@@ -175,6 +182,10 @@ void cn_direct_choice_tick(struct cn_durable *d);
 
 /** @return true if the present election does without this peer, at its request. @role owner */
 bool cn_direct_has_handed_over(const struct cn_durable *d, const struct cn_durable_peer *p);
+/** Notes an administrator's request, if it names this replica. @role owner */
+void cn_direct_on_hand_over_request(struct cn_durable *d, const struct cn_durable_request *request);
+/** Proposes this replica as the sequencer if that is requested, and replies. @role owner */
+void cn_direct_hand_over_tick(struct cn_durable *d);
 
 /* fallback.c */
 

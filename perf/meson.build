@@ -93,6 +93,7 @@ executable('steady-sender', 'compare/steady_sender.c',
 # The contenders of apps/bench/writes/writes.h.
 foreach name, deps : {
   'client': [dep_libcoronet],
+  'crowd': [dep_libcoronet],
   'floor': [dep_threads],
   'coronet': [dep_libcoronet_node],
   'disk': [],

@@ -79,6 +79,7 @@ struct cn_service_client {
 	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */
 	cn_ns heard_at; /**< or began to expect input; CN_NEVER until the next tick */
 	cn_ns pinged_at;
+	cn_ns pause; /**< between probes, which a replica with a long queue has asked for; or 0 */
 	/** The host may set it: no DONE is reported during a handshake, which so needs fewer polls.
 	 */
 	bool defers_events;

@@ -61,7 +61,8 @@ static cn_ns patience(const struct cn_service_client *c)
 		return CN_MAX(c->failover, CN_CLIENT_LONG_WAIT(timeout))
 		       << CN_MIN(c->follower.n_timeouts, DOUBLINGS_MAX);
 	}
-	return CN_MAX(c->failover,
+	/* A replica that can afford only rare probes may also be slow to answer them. */
+	return CN_MAX(CN_MAX(c->failover, c->pause),
 		c->phase == CN_PHASE_READY && c->suspicion != CN_QUERIES_TRUSTED
 			? CN_CLIENT_LONG_WAIT(timeout)
 			: cn_ns_min(c->failover << doublings(c), CN_CLIENT_PING_INTERVAL(timeout)));
@@ -96,8 +97,18 @@ void cn_service_client_hear(struct cn_service_client *c, cn_ns now)
 			      CN_MAX(patience(c), CN_CLIENT_LONG_WAIT(timeout_of(c)));
 		return;
 	}
+	/* Input that needs no probe shows that the queue is short again, and no PONG would say so.
+	 */
+	if (now - cn_ns_min(now, c->heard_at) < CN_CLIENT_PROBE_AFTER(c->failover)) {
+		c->pause = 0;
+	}
 	c->heard_at = now;
 	c->deadline = c->phase == CN_PHASE_READY ? CN_NEVER : now + patience(c);
+}
+
+void cn_service_client_take_pause(struct cn_service_client *c, uint64_t pause_ms)
+{
+	c->pause = CN_MS(CN_MIN(pause_ms, CN_CLIENT_PING_INTERVAL(c->attach.timeout_ms)));
 }
 
 /* Losing it. */
@@ -175,6 +186,7 @@ static void end_connection(
 	cn_buffer_clear(&c->input);
 	cn_buffer_clear(&c->output);
 	c->is_told_the_end = false;
+	c->pause = 0;
 	c->why = why;
 	c->lost_address = c->address;
 	if (for_good) {
@@ -286,7 +298,8 @@ static cn_ns ping_due(const struct cn_service_client *c)
 	const bool probes = cn_service_client_expects_input(c) && c->deadline == CN_NEVER;
 
 	return cn_ns_min(c->pinged_at + CN_CLIENT_PING_INTERVAL(timeout_of(c)),
-		probes ? c->heard_at + CN_CLIENT_PROBE_AFTER(c->failover) : CN_NEVER);
+		probes ? c->heard_at + CN_MAX(CN_CLIENT_PROBE_AFTER(c->failover), c->pause)
+		       : CN_NEVER);
 }
 
 cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now)

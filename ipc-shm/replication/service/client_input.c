@@ -225,6 +225,7 @@ static enum cn_service_goodbye on_frame(struct cn_service_client *c,
 	}
 	if (f->kind == CN_SERVICE_PONG) {
 		c->n_failures = c->phase == CN_PHASE_READY ? 0 : c->n_failures;
+		cn_service_client_take_pause(c, f->number);
 		return CN_GOODBYE_NONE;
 	}
 	if (c->phase != CN_PHASE_READY) {

@@ -49,6 +49,8 @@ void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);
 
 /* client_failover.c */
 
+/** Takes the pause that a PONG asks for [ms]. @role owner */
+void cn_service_client_take_pause(struct cn_service_client *c, uint64_t pause_ms);
 /** Ends the connection, because of a GOODBYE or a frame that the client refuses. @role owner */
 void cn_service_client_hang_up(struct cn_service_client *c, cn_ns now, enum cn_service_goodbye why);
 

@@ -142,7 +142,11 @@ void cn_server_transmit(struct cn_service_connection *c)
 {
 	const size_t len = c->output.len;
 
-	c->server->host.transmit(c);
+	if (CN_UNLIKELY(c->times_pong)) {
+		cn_server_transmit_pong(c);
+	} else {
+		c->server->host.transmit(c);
+	}
 	c->blocked = c->output.len != len ? 0 : c->blocked;
 }
 

@@ -83,6 +83,7 @@ struct cn_service_connection {
 	bool is_unlisted;   /**< its name is removed, so it only waits for its session's end */
 	bool needs_renewal; /**< the other replicas may be counting its session's silence */
 	bool is_backlogged; /**< its next call finds no room to wait, so its socket is not read */
+	bool times_pong;    /**< the output begins with a PONG whose sending is to be timed */
 	bool is_ack_due;    /**< a PING has brought news that the log lacks */
 	uint64_t n_received, n_written, n_reported; /**< requests */
 	uint64_t n_attached; /**< of those, applied before this connection; none reports fewer */
@@ -163,6 +164,7 @@ struct cn_server {
 	bool has_handshakes;    /**< the host has said so, and not found otherwise since */
 	cn_ns handshakes_since; /**< they have waited */
 	cn_ns queries_at;       /**< until then other work comes first */
+	cn_ns pong_cost;        /**< the mean time that sending one has taken */
 	size_t queued_len;      /**< of all connections' calls that wait [bytes] */
 
 	struct cn_list all;

@@ -71,17 +71,6 @@ void cn_server_on_attach(
 	}
 }
 
-void cn_server_pong(struct cn_service_connection *c)
-{
-	/* A client that has yet to read its GOODBYE would take a PONG for a reason to stay. */
-	if (c->output.len == 0 && c->phase != CN_CONNECTION_CLOSING) {
-		cn_service_put(&c->output,
-			&(struct cn_service_frame){
-				.kind = CN_SERVICE_PONG, .index = c->server->standing.applied},
-			NULL);
-	}
-}
-
 void cn_server_write_replies(struct cn_service_connection *c)
 {
 	const struct cn_service_session_state *state = &c->session->state;

@@ -88,10 +88,15 @@ bool cn_server_read_frames(struct cn_service_connection *c);
 /** Answers the connection that an own ATTACH was for. @role owner */
 void cn_server_on_attach(
 	struct cn_server *s, const struct cn_entry *entry, enum cn_sessions_outcome outcome);
-/** Shows the client that the replica lives. @role owner */
-void cn_server_pong(struct cn_service_connection *c);
 /** Adds the session's replies to the output, and the count of applied requests. @role owner */
 void cn_server_write_replies(struct cn_service_connection *c);
+
+/* pongs.c */
+
+/** Shows the client that the replica lives. @role owner */
+void cn_server_pong(struct cn_service_connection *c);
+/** Has the host send the output of a connection with `times_pong`. @role owner */
+void cn_server_transmit_pong(struct cn_service_connection *c);
 
 /* admission.c */
 

@@ -17,6 +17,8 @@ APPLY_US = 1000
 EAGER, EAGER_OPEN = 3, 4096
 # Windows among which the best rate is sought.
 MODERATE = (4, 16)
+# Sessions with one request open each. The requests of the larger number wait for about a second.
+FEW, MANY = 16, 1000
 SESSION_S = 10
 # One process has all these clients. It would take many seconds to poll twice as many once each, and
 # the figure would be its own.
@@ -55,6 +57,24 @@ def overloaded(run: Run) -> Figures:
                 "elections": epoch(system) - before}
 
 
+def n_connects(system: Service) -> int:
+    """The connections that the clients' host has opened."""
+    lines = system.cluster.run(CLIENT, ["grep", "^Tcp:", "/proc/net/snmp"]).stdout.splitlines()
+    return int(dict(zip(*map(str.split, lines)))["ActiveOpens"])
+
+
+def queued(run: Run) -> Figures:
+    """All sessions are at one replica, as with a list of addresses in one order."""
+    seconds = max(run.seconds(6), 2)
+    with Service(run.options.build, run.options.dir, apply_us=APPLY_US) as system:
+        system.connect(program="writes-crowd", sessions=MANY)
+        best = system.measure_at([CLIENT], SMALL, FEW, seconds / 2)["per_second"]
+        before = n_connects(system)
+        rate = system.measure_at([CLIENT], SMALL, MANY, seconds)["per_second"]
+        return {"best rate [1/s]": best, "overloaded [1/s]": rate,
+                "reconnects": n_connects(system) - before}
+
+
 def served(system: Service) -> list[dict[str, int]]:
     """The service at each replica that is left."""
     return [replica["service"] for replica in group(system)["replicas"]
@@ -82,9 +102,10 @@ def overload(run: Run) -> None:
     with all_descriptors():
         for _ in run.turns(3):
             run.record("apply() takes 1 ms", CORONET, partial(overloaded, run))
+            run.record(f"the same, and {MANY:,} sessions wait", CORONET, partial(queued, run))
         count = 1000 if run.options.quick else CROWD
         run.record(f"{count:,} sessions lose their replica", CORONET, partial(crowd, run, count))
 
 
-OVERLOAD = Section("overload", "a service under overload, and a crowd's failover", overload, 80,
+OVERLOAD = Section("overload", "a service under overload, and a crowd's failover", overload, 130,
                    {CORONET: "Coronet"}, columns=Columns.FIGURES)

@@ -90,6 +90,7 @@ static void connect_all(void)
 	const struct coronet_client_config config = {.size = sizeof config,
 		.addresses = text("to"),
 		.key_file = text("key"),
+		.cleartext = text("key") == NULL,
 		.session_timeout_ms = (uint32_t)number_of("timeout_ms"),
 		.connect_timeout_ms = (uint32_t)number_of("connect_ms")};
 	const uint64_t n = text("sessions") != NULL ? number_of("sessions") : 1;

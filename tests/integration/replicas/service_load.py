@@ -17,7 +17,8 @@ class Load(Console):
                    "timeout_ms": 2000 * PATIENCE, **options}
         super().__init__("a client", g.cluster.popen(
             FIRST_HOST, [f"{g.build}/tests/integration/load_client",
-                         *(f"{name}={value}" for name, value in options.items())],
+                         *(f"{name}={value}" for name, value in options.items()
+                           if value is not None)],
             text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.next_line("its connect")
 

@@ -4,6 +4,7 @@
 the same replica goes on. Also the sessions in `coronet groups` and the metrics."""
 
 import contextlib
+import itertools
 import os
 import resource
 import socket
@@ -17,10 +18,12 @@ import vsrun
 from chain import PATIENCE, PORT, Chain
 from checks import expect, expect_equal
 from client_frames import HEADER, frame
+from service_load import Load
 
 TLS, CLEAR = 1, 2
 HELLO, ATTACH, REQUEST, FOLLOW, PING, WELCOME, ATTACHED, GOODBYE = 1, 2, 3, 5, 6, 32, 33, 42
-FILES, OVERFLOW = 128, 3
+PONG = 41
+FILES, OVERFLOW, CROWD = 128, 3, 300
 
 
 def hello(version=1, timeout_ms=1000 * PATIENCE):
@@ -38,11 +41,12 @@ class Raw:
         self.socket = socket.create_connection((g.ip(node), PORT), PATIENCE)
         self.input = self.socket.makefile("rb")
         self.socket.sendall(data)
+        self.number = 0  # of the last frame
 
     def read(self, *kinds):
         """The index and the data of the next frame of one of these kinds."""
         while header := self.input.read(HEADER.size):
-            length, kind, *_, index = HEADER.unpack(header)
+            length, kind, _, self.number, _, index = HEADER.unpack(header)
             data = self.input.read(length + -length % 8)
             if kind in kinds:
                 return index, data
@@ -217,5 +221,33 @@ def no_reading(args):
         g.working()
 
 
+def waiting_crowd(args):
+    """A replica with a long queue asks for a pause between PINGs. When it hangs, the crowd still
+    leaves it."""
+    def asks_for_pause():
+        """Not if an election has ended the connection, as after a stall."""
+        with (contextlib.suppress(vsrun.Failed, ConnectionError),
+              contextlib.closing(Raw(g, hello() + attach(next(ids)), node=1)) as raw):
+            raw.read(ATTACHED)
+            raw.socket.sendall(frame(REQUEST, bytes(8), number=1) + frame(PING))
+            raw.read(PONG)
+            return raw.number > 0
+        return False
+
+    ids = itertools.count(1)
+    with reachable(args, rate=0, options={"key": None, "read_key": None, "apply_us": 2000}) as g:
+        g.start()
+        g.whole()
+        crowd = Load(g, key=None, sessions=CROWD, count=1 << 30)
+        vsrun.wait_for(asks_for_pause, PATIENCE, "no PONG asks for a pause")
+        g.freeze(1)
+        vsrun.wait_for(lambda: sum(r["service"]["clients"] for r in g.shown(2)
+                                   if r["node"] != 1) == CROWD, PATIENCE, "sessions stay away")
+        expect(crowd.process.poll() is None, "a session has ended")
+        crowd.kill()
+        g.freeze(1, on=False)
+
+
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), [("edges", edges), ("no reading", no_reading)])
+    vsrun.parts(vsrun.arguments(__doc__), [("edges", edges), ("no reading", no_reading),
+                                           ("waiting crowd", waiting_crowd)])

@@ -226,6 +226,17 @@ static void strike(struct client *c)
 	}
 }
 
+static void check_pause(const struct client *c)
+{
+	const struct cn_service_client *p = &c->caller.protocol;
+	const struct cn_sim_socket *s = c->caller.socket;
+
+	run.marks[MARK_PAUSED] += p->pause != 0;
+	EXPECT(s == NULL || p->pause <= CN_MS(s->longest_pause_ms), "V15",
+		"the client of session %lu pauses for longer than its replica has asked",
+		c->session);
+}
+
 static void poll_client(struct client *c)
 {
 	struct cn_service_client *p = &c->caller.protocol;
@@ -256,6 +267,7 @@ static void poll_client(struct client *c)
 		process_wake(
 			&run.slots[p->address], run.sim->now + 1 + below(run.sim->opt.latency));
 	}
+	check_pause(c);
 	strike(c);
 }
 

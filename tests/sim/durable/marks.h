@@ -65,6 +65,7 @@
 	X(BEHIND, "subscribers that were too far behind") \
 	X(MIRRORED, "snapshots that a mirror has received") \
 	X(FAILOVER, "connections that failed with open calls") \
+	X(PAUSED, "polls of clients whose replica had asked for a pause") \
 	X(VOID, "processes that knew of void entries") \
 	X(RESUMED, "sessions resumed") \
 	X(UPGRADED, "runs that ended at version 2") \

@@ -187,6 +187,7 @@ void service_start(struct slot *s)
 	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
 	ports[s->idx].is_old = subscribers_draw_age();
 	subscribers_note_load(s);
+	ports[s->idx].pong_cost = ports[s->idx].handshake_cost;
 	access_start(s);
 }
 

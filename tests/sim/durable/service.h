@@ -21,6 +21,7 @@
  * V4 and D2 hold beside that replica too, although its replay has other timers. V12: a subscriber
  * gets each result once and in order, and nothing else. V13: it is too far behind only for a cause.
  * V14: an answer has exactly the writes up to its index.
+ * V15: a client is slower to leave a silent replica only by the pause that this one has asked for.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H

@@ -47,6 +47,11 @@ static void host_transmit(struct cn_service_connection *c)
 				     sizeof(struct cn_service_welcome)));
 	}
 	s->is_welcomed |= c->phase == CN_CONNECTION_WELCOMED;
+	if (c->times_pong && !c->output.failed) {
+		s->longest_pause_ms =
+			CN_MAX(s->longest_pause_ms, cn_service_front(&c->output)->number);
+		cn_sim_port_spend(s->port, s->port->pong_cost);
+	}
 	len = move(&c->output, &s->down, s->port->window - s->down.len);
 	if (len != 0 && cn_sim_port_clock(s->port) > *s->port->now) {
 		s->early_len = (*s->port->now < s->early_until ? s->early_len : 0) + len;

@@ -18,6 +18,7 @@ struct cn_sim_socket {
 	cn_ns early_until;         /**< which returns only then */
 	bool is_welcomed, client_closed;
 	bool is_old;               /**< as its port was at the WELCOME */
+	uint64_t longest_pause_ms; /**< that a PONG has asked for */
 	bool up_hangs, down_hangs; /**< nothing arrives, not even a close */
 };
 
@@ -26,6 +27,7 @@ struct cn_sim_port {
 	struct cn_list sockets;
 	struct cn_list arrivals; /**< sockets that are not accepted yet */
 	cn_ns handshake_cost;    /**< of each; 0: a connection is accepted at once */
+	cn_ns pong_cost;         /**< of each to a client whose calls wait */
 	size_t window;           /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
 	bool is_foreign;        /**< it greets as a replica of another group */

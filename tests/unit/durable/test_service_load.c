@@ -158,6 +158,80 @@ static void slow_timers_delay_no_client(void **state)
 	assert_in_range(longest_request(x), 0, CN_MS(50));
 }
 
+/* Many clients that wait. */
+
+/** Each of n clients keeps one request open. @return how many were done */
+static uint64_t serve_queue(uint32_t n, cn_ns cost, cn_ns duration)
+{
+	const uint64_t before = APPLIED(a, REQUEST);
+
+	for (const cn_ns until = bed.now + duration; bed.now < until; cn_bed_serve(CN_MS(5))) {
+		for (uint32_t i = 0; i < n; i++) {
+			if (cn_service_client_n_open(of(&crowd[i])) == 0) {
+				submit(&crowd[i], REQUEST(.cost = cost));
+			}
+		}
+	}
+	return APPLIED(a, REQUEST) - before;
+}
+
+/** Without pauses, the PONGs of CROWD clients would take 40 % of the replica's time. */
+static void begin_queue(uint32_t n, cn_ns cost)
+{
+	begin_service();
+	bed.ports[0].pong_cost = CN_US(100);
+	start_crowd(n, a, 10000);
+	(void)serve_queue(n, cost, CN_SEC(2));
+}
+
+/** A hangs, and each of these clients that waits leaves it in time. */
+static void assert_all_leave(uint32_t n, cn_ns within)
+{
+	a->hangs = true;
+	cn_bed_serve(within + CN_MS(20));
+	for (uint32_t i = 0; i < n; i++) {
+		assert_true(cn_service_client_n_open(of(&crowd[i])) == 0 ||
+			    of(&crowd[i])->address != 0);
+	}
+}
+
+static cn_ns usual_failover(void)
+{
+	return of(x)->failover + CN_CLIENT_PROBE_AFTER(of(x)->failover);
+}
+
+static void waiting_crowd_leaves_time_for_apply(void **state)
+{
+	(void)state;
+	begin_queue(CROWD, CN_MS(2));
+	assert_in_range(serve_queue(CROWD, CN_MS(2), CN_SEC(3)), 1350, 1510);
+	for (uint32_t i = 0; i < CROWD; i++) {
+		assert_int_equal(of(&crowd[i])->n_connections, 1);
+	}
+	assert_all_leave(CROWD, CN_CLIENT_LONG_WAIT(CN_SEC(10)));
+}
+
+static void few_waiting_clients_fail_over_as_fast(void **state)
+{
+	(void)state;
+	begin_queue(30, CN_MS(20));
+	assert_all_leave(30, usual_failover());
+}
+
+static void failover_is_fast_again_behind_a_queue(void **state)
+{
+	(void)state;
+	begin_queue(CROWD, CN_MS(2));
+	while (cn_durable_n_open_calls(a->d) + bed.ports[0].server->n_requesting != 0) {
+		cn_bed_serve(MOMENT);
+	}
+	(void)serve_queue(100, 0, CN_MS(200));
+	for (uint32_t i = 0; i < 100; i++) {
+		submit(&crowd[i], REQUEST(0));
+	}
+	assert_all_leave(100, usual_failover());
+}
+
 /* Long replies. */
 
 static void assert_long_replies_arrive(size_t len, uint32_t n)
@@ -420,6 +494,9 @@ int main(int argc, char **argv)
 		PLAY(backlog_causes_no_election),
 		PLAY(eager_program_delays_no_client_for_long),
 		PLAY(slow_timers_delay_no_client),
+		DIRECT_PLAY(waiting_crowd_leaves_time_for_apply),
+		DIRECT_PLAY(few_waiting_clients_fail_over_as_fast),
+		DIRECT_PLAY(failover_is_fast_again_behind_a_queue),
 		DIRECT_PLAY(reader_of_long_replies_gets_backpressure),
 		DIRECT_PLAY(replies_may_grow_at_once),
 		DIRECT_PLAY(slow_readers_share_the_room),

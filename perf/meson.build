@@ -90,6 +90,10 @@ endforeach
 executable('steady-sender', 'compare/steady_sender.c',
   dependencies: [dep_assert_abort, dep_libcpg])
 
+# The clients of the section fan-out.
+executable('listeners', 'durable/listeners.c', include_directories: root_inc,
+  dependencies: dep_libcoronet)
+
 # The contenders of apps/bench/writes/writes.h.
 foreach name, deps : {
   'client': [dep_libcoronet],

@@ -3,6 +3,8 @@
  * A durable replica as a contender of writes.h. Options: dir, group, replicas, no_sync=1, state
  * (what a snapshot has [bytes]; the state itself takes no memory), conf and engines for an
  * embedded node, listen and key for clients, and reads=1 for a read in the place of each write.
+ * With fan_out=results a write publishes a result for each of its bytes; with fan_out=replies it
+ * replies to each session that has sent an empty request.
  */
 #include "apps/bench/writes/writes.h"
 
@@ -19,6 +21,26 @@ static bool reads;
  * report has the epoch. */
 static useconds_t apply_us;
 
+static enum { TO_NOBODY, AS_RESULTS, AS_REPLIES } fan_out;
+
+static void send_to_many(const struct coronet_write *write)
+{
+	static uint64_t sessions[16384];
+	static size_t n_sessions;
+	const uint64_t trade[4] = {write->index};
+
+	if (write->kind == CORONET_WRITE_REQUEST && write->len == 0 &&
+		n_sessions < sizeof sessions / sizeof *sessions) {
+		sessions[n_sessions++] = write->session;
+	}
+	for (size_t i = 0; fan_out == AS_RESULTS && i < write->len; i++) {
+		(void)coronet_replica_publish(group, trade, sizeof trade);
+	}
+	for (size_t i = 0; fan_out == AS_REPLIES && write->len != 0 && i < n_sessions; i++) {
+		(void)coronet_replica_reply(group, sessions[i], trade, sizeof trade);
+	}
+}
+
 static void apply(void *context, const struct coronet_write *write)
 {
 	(void)context;
@@ -28,6 +50,9 @@ static void apply(void *context, const struct coronet_write *write)
 		if (apply_us != 0) {
 			(void)usleep(apply_us);
 		}
+	}
+	if (fan_out != TO_NOBODY) {
+		send_to_many(write);
 	}
 	writes_committed();
 }
@@ -135,6 +160,10 @@ void contender_open(void)
 	struct coronet_replica_status status = {0};
 
 	reads = writes_option("reads", NULL) != NULL;
+	if (writes_option("fan_out", NULL) != NULL) {
+		fan_out = strcmp(writes_option("fan_out", ""), "results") == 0 ? AS_RESULTS
+									       : AS_REPLIES;
+	}
 	state_len = strtoull(writes_option("state", "8"), NULL, 10);
 	apply_us = (useconds_t)strtoul(writes_option("apply_us", "0"), NULL, 10);
 	if (config.replicas == 1) {

@@ -2,9 +2,9 @@
 """Every section of the benchmark by its name, in the order in which they run."""
 
 from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, clients, corosync,
-                      examples, failover, instructions, large, leader, locks, lone_write, majority,
-                      overload, pacing, pinned, rdma_daemons, replicas, safe_hops, service,
-                      shared_keys, sharing, sharing_hot, sharing_rates, sizes, xdp)
+                      examples, failover, fan_out, instructions, large, leader, locks, lone_write,
+                      majority, overload, pacing, pinned, rdma_daemons, replicas, safe_hops,
+                      service, shared_keys, sharing, sharing_hot, sharing_rates, sizes, xdp)
 
 SECTIONS = {section.name: section for section in (
     # These four come first, so that an interrupted run has the README's tables.
@@ -19,6 +19,7 @@ SECTIONS = {section.name: section for section in (
     failover.LASTING_FAULTS, failover.UNTIDY, failover.RECOVERY, failover.SOAK, failover.ALARMS,
     large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
-    examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
+    examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, fan_out.FAN_OUT,
+    overload.OVERLOAD, replicas.WRITES,
     replicas.VARIANTS, lone_write.SECTION, replicas.PAUSES, majority.MAJORITY, leader.LEADER,
     replicas.RESTARTS, examples.DISK, examples.MKFS, bulk_replica.SECTION, sharing.WRITES)}

@@ -18,6 +18,7 @@ sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 import pki  # noqa: E402
 from chain import FIRST_HOST, PATIENCE, Chain  # noqa: E402
 from checks import expect  # noqa: E402
+from subscribers import Subscriber  # noqa: E402
 
 # Prints the index of its request, once it has followed that.
 PROGRAM = """
@@ -64,6 +65,35 @@ def upgrade(args):
         for node in group.nodes:
             restart(args.old, node)
         return group.verdict()
+
+
+def results(args):
+    """Today's program publishes, and replaces the release's node by node. No replica may differ,
+    and a subscriber gets the results of all writes, also of those that the release has logged."""
+    with Chain(args, kind=args.new.kind(), options={"result_len": 40}) as group:
+        today = group.program
+        group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
+        for node in group.nodes:
+            group.cluster.nodes[node].kind = args.old.kind()
+        group.start()
+        group.start_clients()
+        group.whole()
+        reader, group.program = Subscriber(group, "reader"), today
+        for node in reversed(group.nodes):
+            group.kill(node)
+            group.cluster.kill(node)
+            group.cluster.nodes[node].kind = args.new.kind()
+            group.start(node)
+            group.whole()
+            reader.catches_up()
+            vsrun.wait_for(lambda: group.coronet(1, "ok-to-stop", "1").returncode == 0, PATIENCE,
+                           "the replicas' replies are not found equal")
+        group.verdict()
+        reader.catches_up()
+        count, behind = reader.check()
+        first = min(index for index in group.model().hashes if index % 3)
+        expect(behind == 0 and reader.positions()[0].startswith(f"{first}.1-"), "results are lost")
+        return f"{count} results"
 
 
 def python(args):
@@ -144,7 +174,8 @@ def beside_certificates(args):
 
 def main():
     args = release.arguments(__doc__)
-    parts = [upgrade, python, old_followers, old_replicas, *[beside_certificates] * args.full]
+    parts = [upgrade, results, python, old_followers, old_replicas,
+             *[beside_certificates] * args.full]
     release.parts(args, [(part.__name__, part) for part in parts])
 
 

@@ -11,10 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { READ_ONLY = 1, FOLLOWS = 2, MIRRORS = 4, CLOSES = 8 };
+enum { READ_ONLY = 1, FOLLOWS = 2, MIRRORS = 4, CLOSES = 8, SUBSCRIBES = 16 };
 
 struct seen {
 	uint64_t n_done, n_answers, serial, index;
+	struct cn_result_point result;
 };
 
 /** A copy of the exact size lets AddressSanitizer see a read behind the input. */
@@ -54,6 +55,10 @@ static void check(
 	} else if (e->type == CORONET_CLIENT_REPLY) {
 		cn_assert(seen->serial == 0 || e->serial == seen->serial + 1);
 		seen->serial = e->serial;
+	} else if (e->type == CORONET_CLIENT_RESULT) {
+		cn_assert(cn_result_is_before(seen->result, c->follower.result));
+		cn_assert(e->index == c->follower.result.index && e->number != 0);
+		seen->result = c->follower.result;
 	} else if (e->type == CORONET_CLIENT_WRITE) {
 		const struct cn_entry *entry = cn_service_entry_of(e->write);
 
@@ -75,6 +80,8 @@ static void make_calls(struct cn_service_client *c, unsigned kind)
 		cn_service_client_mirror(c, NULL);
 	} else if (kind & FOLLOWS) {
 		cn_assert(cn_service_client_follow(c, CORONET_FOLLOW_OLDEST) == CS_OK);
+	} else if (kind & SUBSCRIBES) {
+		cn_assert(cn_service_client_subscribe(c, (struct cn_result_point){0}) == CS_OK);
 	}
 	if ((kind & CLOSES) && !c->read_only) {
 		cn_service_client_close(c);

@@ -5,7 +5,8 @@
  *
  * So a PONG tells a waiting client how long to pause before it asks again. The pause is the
  * shortest at which the PONGs of all waiting clients keep to their share of the replica's time.
- * Their cost is measured, since it is many times higher on a host that is short of CPU.
+ * Their cost is measured, since it is many times higher on a host that is short of CPU. A
+ * subscriber always waits, and so counts too.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
@@ -17,8 +18,9 @@
 void cn_server_pong(struct cn_service_connection *c)
 {
 	const struct cn_server *s = c->server;
-	const bool waits = c->requests.len + c->queries.len != 0;
-	const cn_ns pause = TIME_SHARE * s->pong_cost * (s->n_requesting + s->n_querying);
+	const bool waits = c->requests.len + c->queries.len != 0 || !cn_list_empty(&c->subscribed);
+	const cn_ns pause =
+		TIME_SHARE * s->pong_cost * (s->n_requesting + s->n_querying + s->n_subscribers);
 
 	/* A client that has yet to read its GOODBYE would take a PONG for a reason to stay. */
 	if (c->output.len != 0 || c->phase == CN_CONNECTION_CLOSING) {
@@ -35,7 +37,8 @@ void cn_server_pong(struct cn_service_connection *c)
 void cn_server_transmit_pong(struct cn_service_connection *c)
 {
 	struct cn_server *s = c->server;
-	const bool is_alone = c->output.len == sizeof(struct cn_service_frame);
+	/* A PUBLISHED behind it adds nothing to the cost. */
+	const bool is_alone = c->output.len <= 2 * sizeof(struct cn_service_frame);
 	const cn_ns began = cn_server_clock(s);
 
 	s->host.transmit(c);

@@ -2,6 +2,9 @@
 /* The life of the server and of its connections, and the order of a step. */
 #include "ipc-shm/replication/service/server_parts.h"
 
+/** So many bytes of replies fill a TLS record. */
+#define REPLY_BATCH ((size_t)16 << 10)
+
 bool cn_server_reached(struct cn_server *s, cn_ns at)
 {
 	if (s->now < at) {
@@ -33,6 +36,7 @@ void cn_server_accept(struct cn_server *s, struct cn_service_connection *c)
 	c->server = s;
 	c->timeout = s->host.limits.greeting;
 	cn_list_init(&c->active);
+	cn_list_init(&c->replied);
 	cn_list_init(&c->stalled);
 	cn_list_init(&c->attaching);
 	cn_list_init(&c->requesting);
@@ -78,6 +82,7 @@ static void retire(struct cn_service_connection *c)
 	c->silence = 0;
 	c->timeout = s->host.limits.greeting;
 	cn_server_enlist(&s->unwelcome, &c->unwelcome);
+	cn_list_del(&c->replied);
 	cn_list_del(&c->stalled);
 	cn_list_del(&c->attaching);
 	cn_server_delist_counted(&s->n_requesting, &c->requesting);
@@ -152,6 +157,20 @@ void cn_server_transmit(struct cn_service_connection *c)
 
 /* What the replica tells, within its tick. */
 
+/**
+ * Whether a reply can wait for more, since the session's client has not asked for it. No answer
+ * may pass it. A full batch leaves at once, or apply() could outrun the sending until the session
+ * overflows.
+ */
+static bool may_gather(const struct cn_service_connection *c)
+{
+	const struct coronet_write *cause = c->server->sessions->applying;
+	const struct cn_service_session *session = c->session;
+
+	return cause != NULL && cause->session != session->state.id && c->queries.len == 0 &&
+	       session->state.read_len + session->unread.len - c->sent_len < REPLY_BATCH;
+}
+
 static void session_changed(struct cn_service_session *session)
 {
 	struct cn_service_connection *c = session->local.connection;
@@ -163,6 +182,8 @@ static void session_changed(struct cn_service_session *session)
 		cn_server_goodbye(c, (enum cn_service_goodbye)session->state.end);
 	} else if (session->state.attachment != c->attachment) {
 		cn_server_goodbye(c, CN_GOODBYE_TAKEN);
+	} else if (may_gather(c)) {
+		cn_server_enlist(&c->server->replied, &c->replied);
 	} else {
 		cn_server_notify(c, false);
 	}
@@ -217,6 +238,7 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 	cn_list_init(&s->all);
 	cn_list_init(&s->unwelcome);
 	cn_list_init(&s->active);
+	cn_list_init(&s->replied);
 	cn_list_init(&s->stalled);
 	cn_list_init(&s->attaching);
 	cn_list_init(&s->requesting);
@@ -286,6 +308,34 @@ static void resume_stalled(struct cn_server *s)
 	}
 }
 
+static void serve(struct cn_service_connection *c)
+{
+	bool was_full;
+
+	cn_list_del(&c->replied);
+	if (c->phase == CN_CONNECTION_ATTACHED) {
+		cn_server_write_replies(c);
+	}
+	(void)cn_server_read_frames(c);
+	if (c->phase == CN_CONNECTION_ATTACHED) {
+		cn_server_consider_requests(c);
+	}
+	was_full = !cn_server_has_room(c);
+	cn_list_del(&c->active);
+	if (c->input.failed || c->output.failed || c->requests.failed || c->queries.failed) {
+		cn_server_drop(c, true);
+		return;
+	}
+	cn_server_transmit(c);
+	cn_server_consider_queries(c);
+	if (c->subscription.phase != CN_SUBSCRIPTION_OFF) {
+		cn_server_consider_results(c);
+	}
+	if (was_full && cn_server_has_room(c)) {
+		cn_server_notify(c, false);
+	}
+}
+
 /** Serves each active connection once, so that none can keep the replica from its tick. */
 static void serve_active(struct cn_server *s)
 {
@@ -293,33 +343,23 @@ static void serve_active(struct cn_server *s)
 
 	cn_list_add_tail(&s->active, &end);
 	while (s->active.next != &end) {
-		struct cn_service_connection *c = CN_CONNECTION_OF(s->active.next, active);
-		bool was_full;
-
-		if (c->phase == CN_CONNECTION_ATTACHED) {
-			cn_server_write_replies(c);
-		}
-		(void)cn_server_read_frames(c);
-		if (c->phase == CN_CONNECTION_ATTACHED) {
-			cn_server_consider_requests(c);
-		}
-		was_full = !cn_server_has_room(c);
-		cn_list_del(&c->active);
-		if (c->input.failed || c->output.failed || c->requests.failed ||
-			c->queries.failed) {
-			cn_server_drop(c, true);
-			continue;
-		}
-		cn_server_transmit(c);
-		cn_server_consider_queries(c);
-		if (c->subscription.phase != CN_SUBSCRIPTION_OFF) {
-			cn_server_consider_results(c);
-		}
-		if (was_full && cn_server_has_room(c)) {
-			cn_server_notify(c, false);
-		}
+		serve(CN_CONNECTION_OF(s->active.next, active));
 	}
 	cn_list_del(&end);
+}
+
+/**
+ * Sends the replies that others have caused, for one slice. If all left behind each tick, a write
+ * that replies to thousands would hold up the next one, and each reply would be sent alone.
+ */
+static void serve_replied(struct cn_server *s)
+{
+	const cn_ns until = cn_server_clock(s) + CN_SERVER_SEND_SLICE(s->host.limits.sweep);
+
+	do {
+		serve(CN_CONNECTION_OF(s->replied.next, replied));
+	} while (!cn_list_empty(&s->replied) && cn_server_clock(s) < until);
+	s->wake_at = cn_list_empty(&s->replied) ? s->wake_at : s->now;
 }
 
 cn_ns cn_server_step(struct cn_server *s, cn_ns now)
@@ -346,6 +386,9 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	}
 	resume_stalled(s);
 	serve_active(s);
+	if (!cn_list_empty(&s->replied)) {
+		serve_replied(s);
+	}
 	cn_server_admit(s);
 	cn_server_feed(s);
 	if (s->n_unvisited != 0) {

@@ -71,7 +71,7 @@ struct cn_service_connection {
 		CN_CONNECTION_CLOSING /**< input is dropped, while the GOODBYE leaves */
 	} phase;
 	struct cn_list all, unwelcome, active, stalled, attaching, requesting, querying, answerable,
-		following, subscribed;
+		following, subscribed, replied;
 	cn_ns timeout;
 	cn_ns silence; /**< since the last input; NEW and CLOSING: since the phase began */
 	cn_ns blocked; /**< since the socket last took output */
@@ -170,6 +170,7 @@ struct cn_server {
 	struct cn_list all;
 	struct cn_list unwelcome; /**< NEW or CLOSING, oldest first */
 	struct cn_list active;    /**< they have input or output to handle */
+	struct cn_list replied;   /**< others have caused replies, which wait for a turn */
 	struct cn_list
 		stalled; /**< their HELLO, ATTACH or ACK waits for the replica, in this order */
 	struct cn_list attaching;  /**< their ATTACH is under way */
@@ -197,6 +198,7 @@ struct cn_server {
 	struct cn_list subscribed; /**< in the order of their turns */
 	uint32_t n_subscribers;
 	uint32_t n_unvisited; /**< the first of them, for which there may be news */
+	bool has_backlog;     /**< a batch of the last turn was too short for its subscriber */
 	cn_ns subscribers_at; /**< their next turn */
 
 	cn_ns feed_at; /**< the followers' next turn */

@@ -2,7 +2,8 @@
 /*
  * Sends subscribers the results. A subscriber is only an offset in the one buffer, so a slow one
  * holds nothing up. They take turns like followers, in about a quarter of the replica's time: the
- * more there are, the more results each gets in one batch.
+ * more there are, the more results each gets in one batch. One that lags by more than a batch also
+ * gets the time in which the replica is idle.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
@@ -101,7 +102,7 @@ void cn_server_consider_results(struct cn_service_connection *c)
 static void send_batch(struct cn_service_connection *c)
 {
 	struct cn_service_subscription *own = &c->subscription;
-	const struct cn_server *s = c->server;
+	struct cn_server *s = c->server;
 	enum cn_service_goodbye why = CN_GOODBYE_NONE;
 
 	if (own->phase == CN_SUBSCRIPTION_CONFIRMING) {
@@ -114,6 +115,7 @@ static void send_batch(struct cn_service_connection *c)
 		return;
 	}
 	cn_results_copy(&s->results, &own->offset, &c->output, s->host.limits.output);
+	s->has_backlog |= own->offset != s->results.ring.end;
 	cn_server_tell_progress(c);
 	if (c->output.failed) {
 		cn_server_notify(c, false);
@@ -123,14 +125,23 @@ static void send_batch(struct cn_service_connection *c)
 	cn_server_consider_results(c);
 }
 
+static bool is_due(struct cn_server *s)
+{
+	if (s->has_backlog && !s->standing.is_busy) {
+		return true;
+	}
+	return cn_server_reached(s, s->subscribers_at);
+}
+
 void cn_server_send_results(struct cn_server *s)
 {
 	cn_ns began;
 	bool has_sent = false;
 
-	if (!s->standing.ready || !cn_server_reached(s, s->subscribers_at)) {
+	if (!s->standing.ready || !is_due(s)) {
 		return;
 	}
+	s->has_backlog = false;
 	began = cn_server_clock(s);
 	/* Each gets one batch at most, so that the turn also ends while the clock stands still. */
 	for (uint32_t n = s->n_subscribers; n != 0 && s->n_unvisited != 0; n--) {
@@ -150,7 +161,7 @@ void cn_server_send_results(struct cn_server *s)
 	}
 	s->n_unvisited = CN_MIN(s->n_unvisited, s->n_subscribers);
 	s->subscribers_at = has_sent ? cn_server_next_turn(s, began) : s->subscribers_at;
-	if (s->n_unvisited != 0) {
-		(void)cn_server_reached(s, s->subscribers_at);
+	if (s->n_unvisited != 0 && is_due(s)) {
+		s->wake_at = s->now;
 	}
 }

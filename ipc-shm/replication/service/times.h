@@ -56,7 +56,7 @@
 /** A step's time for handshakes is what all else has taken since the last: 0.1 to 20 ms. */
 #define CN_SERVER_HANDSHAKE_SLICE_MIN(sweep) ((sweep) / 1000)
 #define CN_SERVER_HANDSHAKE_SLICE_MAX(sweep) ((sweep) / 5)
-/** One turn of the subscribers, after which the next ones wait: 1 ms. */
+/** A step's time for results, and for the replies that others have caused: 1 ms each. */
 #define CN_SERVER_SEND_SLICE(sweep) ((sweep) / 100)
 /** Between two turns of the followers, and between two of the subscribers. */
 #define CN_SERVER_FEED_PAUSE_MIN CN_MS(1)

@@ -185,6 +185,7 @@ void service_start(struct slot *s)
 	upgrade_start(s);
 	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
 	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
+	ports[s->idx].send_cost = ports[s->idx].handshake_cost / 64;
 	ports[s->idx].is_old = subscribers_draw_age();
 	subscribers_note_load(s);
 	ports[s->idx].pong_cost = ports[s->idx].handshake_cost;

@@ -57,6 +57,8 @@ static void host_transmit(struct cn_service_connection *c)
 		s->early_len = (*s->port->now < s->early_until ? s->early_len : 0) + len;
 		s->early_until = cn_sim_port_clock(s->port);
 	}
+	s->port->n_sends += len != 0;
+	cn_sim_port_spend(s->port, len != 0 ? s->port->send_cost : 0);
 	/* One frame, or one read of the log, may go beyond the limit. */
 	cn_assert(c->output.len <= c->server->host.limits.output + 2 * CN_ENTRY_SIZE_MAX);
 }

@@ -28,7 +28,9 @@ struct cn_sim_port {
 	struct cn_list arrivals; /**< sockets that are not accepted yet */
 	cn_ns handshake_cost;    /**< of each; 0: a connection is accepted at once */
 	cn_ns pong_cost;         /**< of each to a client whose calls wait */
-	size_t window;           /**< that a socket holds in each direction [bytes] */
+	cn_ns send_cost;         /**< the time that it takes to give a socket any bytes */
+	uint64_t n_sends;
+	size_t window; /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
 	bool is_foreign;        /**< it greets as a replica of another group */
 	bool is_old;            /**< its WELCOME names the version that has no results */

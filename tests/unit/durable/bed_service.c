@@ -33,6 +33,10 @@ static void apply(void *context, const struct coronet_write *w)
 	(void)cn_sessions_reply(all, request->to != 0 ? request->to : w->session, reply,
 		sizeof *reply +
 			(size_t)((request->reply_len + r->odd_reply) % CORONET_REQUEST_MAX));
+	for (size_t i = 0; request->to == CN_BED_TO_ALL && i < cn_sessions_count(all); i++) {
+		(void)cn_sessions_reply(
+			all, cn_sessions_at(all, i)->state.id, reply, (size_t)request->reply_len);
+	}
 	if (r->result_len != 0) {
 		(void)cn_sessions_publish(all, reply, r->result_len);
 	}

@@ -9,9 +9,10 @@
 #include "tests/unit/durable/bed.h"
 
 #define CN_BED_CLIENTS 512u
+#define CN_BED_TO_ALL  UINT64_MAX
 
 struct cn_bed_request {
-	uint64_t to;        /**< the session that gets the reply; 0: the own */
+	uint64_t to;        /**< the session that gets the reply; 0: the own; or CN_BED_TO_ALL */
 	uint64_t reply_len; /**< [bytes] beyond the count */
 	cn_ns delay;        /**< of a timer; 0: none */
 	cn_ns cost;         /**< the time that apply() takes */

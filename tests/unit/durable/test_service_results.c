@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Directed plays of results and their subscribers. With the arguments MUTANT PLAY it runs one. */
+/*
+ * Directed plays of results, and of replies to many sessions. With the arguments MUTANT PLAY it
+ * runs one.
+ */
 #include "tests/unit/durable/restart_steps.h"
 #include "tests/unit/durable/service_steps.h"
 
 #define COMPARED CN_SEC(6)
+/** Clients at A, and the writes that go to them all. */
+#define CROWD  200u
+#define WRITES 40u
 
 static void subscribe(struct cn_bed_client *client, const struct cn_bed_replica *r, uint64_t from)
 {
@@ -128,6 +134,109 @@ static void old_replicas_are_passed_over(void **state)
 	assert_int_equal(report(a).refused + report(b).refused, 0);
 }
 
+/** A batch has two results. With a pause behind each, Z would get a third of them. */
+static void backlog_gets_the_idle_time(void **state)
+{
+	(void)state;
+	begin_service();
+	a->result_len = CORONET_REQUEST_MAX;
+	for (uint32_t i = 0; i < 160; i++) {
+		submit(x, REQUEST(0));
+	}
+	cn_bed_serve(CN_SEC(1));
+	bed.ports[0].send_cost = CN_MS(1);
+	subscribe(z, a, CORONET_FOLLOW_OLDEST);
+	cn_bed_serve(2 * MOMENT);
+	assert_int_equal(z->n_results, 160);
+}
+
+/* Crowds. Sending to all takes as long as eight writes. */
+
+static void gather_crowd(bool read_only)
+{
+	cn_bed_service_open(3);
+	start_all();
+	for (uint32_t i = 0; i < CROWD; i++) {
+		cn_bed_client_start(&service.clients[i], a,
+			CONFIG(.read_only = read_only, .session_timeout_ms = 60000));
+	}
+	cn_bed_serve(CN_SEC(1));
+	bed.ports[0].send_cost = 8 * CN_MS(1) / CROWD;
+}
+
+/** @return how many sends they have taken */
+static uint64_t write_to_crowd(struct cn_bed_request request)
+{
+	const uint64_t n_sends = bed.ports[0].n_sends;
+
+	request.cost = CN_MS(1);
+	for (uint32_t i = 0; i < WRITES; i++) {
+		assert_int_equal(cn_durable_write(b->d, &request, sizeof request, NULL), CS_OK);
+		cn_bed_run(CN_MS(1));
+	}
+	cn_bed_serve(2 * MOMENT);
+	return bed.ports[0].n_sends - n_sends;
+}
+
+static void subscribe_crowd(void)
+{
+	gather_crowd(true);
+	a->result_len = 8;
+	for (struct cn_bed_client *client = x; client < x + CROWD; client++) {
+		assert_int_equal(
+			cn_service_client_subscribe(of(client), (struct cn_result_point){0}),
+			CS_OK);
+	}
+	cn_bed_serve(2 * MOMENT);
+}
+
+/** Unasked, each would probe eight times a second. */
+static void quiet_crowd_probes_seldom(void **state)
+{
+	(void)state;
+	subscribe_crowd();
+	bed.ports[0].send_cost = CN_US(100);
+	cn_bed_serve(CN_SEC(3));
+	bed.ports[0].n_sends = 0;
+	cn_bed_serve(CN_SEC(2));
+	assert_in_range(bed.ports[0].n_sends, CROWD, 2 * 3 * CROWD);
+	assert_int_equal(of(x)->n_connections, 1);
+}
+
+static void results_leave_in_batches(void **state)
+{
+	(void)state;
+	subscribe_crowd();
+	assert_in_range(write_to_crowd(REQUEST(0)), CROWD, CROWD * WRITES / 8);
+	for (const struct cn_bed_client *client = x; client < x + CROWD; client++) {
+		assert_int_equal(client->n_results, WRITES);
+	}
+}
+
+static void replies_to_many_leave_in_batches(void **state)
+{
+	(void)state;
+	gather_crowd(false);
+	assert_in_range(write_to_crowd(REQUEST(.to = CN_BED_TO_ALL)), CROWD, CROWD * WRITES / 4);
+	for (const struct cn_bed_client *client = x; client < x + CROWD; client++) {
+		assert_int_equal(client->n_replies, WRITES);
+	}
+}
+
+static void assert_no_reply_waits(struct cn_bed_replica *r)
+{
+	assert_true(r != a || cn_list_empty(&bed.ports[0].server->replied));
+}
+
+static void full_batches_of_replies_do_not_wait(void **state)
+{
+	(void)state;
+	gather_crowd(false);
+	bed.after_turn = assert_no_reply_waits;
+	(void)write_to_crowd(REQUEST(.to = CN_BED_TO_ALL, .reply_len = 16384));
+	assert_in_range(x->n_replies, 2, WRITES);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +246,11 @@ int main(int argc, char **argv)
 		DIRECT_PLAY(only_subscribers_notice_other_results),
 		DIRECT_PLAY(the_next_replica_goes_on_behind_the_last_result),
 		DIRECT_PLAY(old_replicas_are_passed_over),
+		DIRECT_PLAY(backlog_gets_the_idle_time),
+		DIRECT_PLAY(quiet_crowd_probes_seldom),
+		DIRECT_PLAY(results_leave_in_batches),
+		DIRECT_PLAY(replies_to_many_leave_in_batches),
+		DIRECT_PLAY(full_batches_of_replies_do_not_wait),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

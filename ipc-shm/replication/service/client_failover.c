@@ -61,8 +61,7 @@ static cn_ns patience(const struct cn_service_client *c)
 		return CN_MAX(c->failover, CN_CLIENT_LONG_WAIT(timeout))
 		       << CN_MIN(c->follower.n_timeouts, DOUBLINGS_MAX);
 	}
-	/* A replica that can afford only rare probes may also be slow to answer them. */
-	return CN_MAX(CN_MAX(c->failover, c->pause),
+	return CN_MAX(c->failover,
 		c->phase == CN_PHASE_READY && c->suspicion != CN_QUERIES_TRUSTED
 			? CN_CLIENT_LONG_WAIT(timeout)
 			: cn_ns_min(c->failover << doublings(c), CN_CLIENT_PING_INTERVAL(timeout)));

@@ -5,15 +5,15 @@
  *
  * So a PONG tells a waiting client how long to pause before it asks again. The pause is the
  * shortest at which the PONGs of all waiting clients keep to their share of the replica's time.
- * Their cost is measured, since it is many times higher on a host that is short of CPU. A
+ * Their cost is measured, since a longer pause than this host needs would only delay a failover. A
  * subscriber always waits, and so counts too.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
 /** Sending PONGs takes this part of the time. Reading the PINGs takes about half as much again. */
 #define TIME_SHARE 32u
-/** The mean cost is of about so many PONGs, so that one that was preempted changes little. */
-#define COST_MEMORY 512u
+/** The mean cost is of about so many PONGs. */
+#define COST_MEMORY 32u
 
 void cn_server_pong(struct cn_service_connection *c)
 {
@@ -44,8 +44,7 @@ void cn_server_transmit_pong(struct cn_service_connection *c)
 	s->host.transmit(c);
 	c->times_pong = false;
 	if (is_alone) {
-		const cn_ns cost = cn_ns_min(
-			cn_server_clock(s) - began, CN_SERVER_PONG_COST_MAX(s->host.limits.sweep));
+		const cn_ns cost = cn_ns_min(cn_server_clock(s) - began, CN_SERVER_PONG_COST_MAX);
 
 		s->pong_cost = ((COST_MEMORY - 1) * s->pong_cost + cost) / COST_MEMORY;
 	}

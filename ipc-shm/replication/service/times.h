@@ -44,8 +44,8 @@
 /** Between two lines about the refusals of one host for one cause. */
 #define CN_SERVER_REFUSAL_REPEAT CN_SEC(60)
 
-/** However long the process was stopped in the sending of a PONG, at most 20 ms of it count. */
-#define CN_SERVER_PONG_COST_MAX(sweep) ((sweep) / 5)
+/** A PONG that takes longer to send was preempted, which fewer PINGs would not prevent. */
+#define CN_SERVER_PONG_COST_MAX CN_US(40)
 
 /** A connection's turn at query(), and a step's time for all queries: 1 ms. */
 #define CN_SERVER_QUERY_SLICE(sweep) ((sweep) / 100)

@@ -175,11 +175,11 @@ static uint64_t serve_queue(uint32_t n, cn_ns cost, cn_ns duration)
 	return APPLIED(a, REQUEST) - before;
 }
 
-/** Without pauses, the PONGs of CROWD clients would take 40 % of the replica's time. */
+/** Without pauses, the PONGs of CROWD clients would take 16 % of the replica's time. */
 static void begin_queue(uint32_t n, cn_ns cost)
 {
 	begin_service();
-	bed.ports[0].pong_cost = CN_US(100);
+	bed.ports[0].pong_cost = CN_US(40);
 	start_crowd(n, a, 10000);
 	(void)serve_queue(n, cost, CN_SEC(2));
 }
@@ -208,7 +208,7 @@ static void waiting_crowd_leaves_time_for_apply(void **state)
 	for (uint32_t i = 0; i < CROWD; i++) {
 		assert_int_equal(of(&crowd[i])->n_connections, 1);
 	}
-	assert_all_leave(CROWD, CN_CLIENT_LONG_WAIT(CN_SEC(10)));
+	assert_all_leave(CROWD, CN_MS(640) + of(x)->failover);
 }
 
 static void few_waiting_clients_fail_over_as_fast(void **state)

@@ -60,7 +60,8 @@ def overloaded(run: Run) -> Figures:
 def n_connects(system: Service) -> int:
     """The connections that the clients' host has opened."""
     lines = system.cluster.run(CLIENT, ["grep", "^Tcp:", "/proc/net/snmp"]).stdout.splitlines()
-    return int(dict(zip(*map(str.split, lines)))["ActiveOpens"])
+    names, values = map(str.split, lines)
+    return int(values[names.index("ActiveOpens")])
 
 
 def queued(run: Run) -> Figures:

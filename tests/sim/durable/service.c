@@ -189,6 +189,8 @@ void service_start(struct slot *s)
 	ports[s->idx].is_old = subscribers_draw_age();
 	subscribers_note_load(s);
 	ports[s->idx].pong_cost = ports[s->idx].handshake_cost;
+	/* With so few clients, only this start makes for pauses that last as long as a crowd's. */
+	ports[s->idx].server->pong_cost = ports[s->idx].pong_cost;
 	access_start(s);
 }
 

@@ -216,6 +216,8 @@ static void toggle_refill(void)
 	s = trial.refilled = &run.slots[draw(run.n_slots)];
 	process_end(s, false);
 	cn_simfs_replace(s->fs);
+	/* The peer's snapshot is a new one, even if an idle group gives it the lost one's index. */
+	trial.disks[s->idx].snapshot_index = 0;
 	s->harmed = true;
 	s->catch_up_rate = BALLAST_CHUNKS * BALLAST_CHUNK_LEN * CN_SEC(1) /
 			   ((1 + draw(4 * MANY_ROUNDS)) * run.sim->opt.token);

@@ -111,7 +111,7 @@ static void check_trim(const struct slot *s, const struct cn_store_request *r)
 
 	for (uint32_t i = 0; i < voters->n && run.retains && !s->was_full && !s->harmed; i++) {
 		const struct slot *voter = &run.slots[voters->ids[i] - 1];
-		const uint64_t next = voter->reached.index + 1;
+		const uint64_t next = CN_MAX(voter->reached.index, voter->appended) + 1;
 
 		if (!run.no_sync && !voter->harmed && !voter->spare && s->d->log.first <= next &&
 			next < r->first) {
@@ -143,6 +143,7 @@ static void account(struct slot *s, const struct cn_store_request *r)
 			r->op != CN_STORE_LOAD)) {
 		return;
 	}
+	s->appended = r->last.index;
 	if (r->last.epoch > s->reached.epoch ||
 		(r->last.epoch == s->reached.epoch && r->last.index > s->reached.index)) {
 		s->reached = r->last;

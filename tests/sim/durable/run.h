@@ -158,14 +158,15 @@ struct slot {
 	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
 	uint32_t n_submitted, n_executed, n_taken;
 	cn_ns disk_delay, disk_slow_until;
-	bool tear_power;              /**< the crash that is armed is a power failure */
-	bool was_full;                /**< a request has ever met or seen a shortage */
-	uint64_t n_snapshots_full;    /**< own ones that have met a full disk or quota */
-	bool harmed;                  /**< its disk has ever had a fault that may mark it */
-	bool suspect;                 /**< and no repair has been seen since */
-	uint64_t promised, answered;  /**< the last epoch that it has stored, and answered */
-	uint64_t owes;                /**< the highest index that it has ever applied */
-	struct cn_log_point reached;  /**< the latest entry that it has ever had */
+	bool tear_power;             /**< the crash that is armed is a power failure */
+	bool was_full;               /**< a request has ever met or seen a shortage */
+	uint64_t n_snapshots_full;   /**< own ones that have met a full disk or quota */
+	bool harmed;                 /**< its disk has ever had a fault that may mark it */
+	bool suspect;                /**< and no repair has been seen since */
+	uint64_t promised, answered; /**< the last epoch that it has stored, and answered */
+	uint64_t owes;               /**< the highest index that it has ever applied */
+	struct cn_log_point reached; /**< the latest entry that it has ever had */
+	uint64_t appended; /**< the last index that it has added, maybe behind a truncation */
 	struct cn_voters trim_voters; /**< that it knew when it asked for its last trim */
 
 	/* Its program. */

@@ -32,7 +32,7 @@ shared_library('bad_disk', 'programs/bad_disk.c')
 shared_library('slow_host', 'programs/slow_host.c')
 shared_module('stuck', 'programs/stuck.c', name_prefix: '', include_directories: root_inc,
   gnu_symbol_visibility: 'hidden')
-foreach name : ['embedded_guest', 'embedded_node', 'page_faults', 'reservations']
+foreach name : ['embedded_groups', 'embedded_guest', 'embedded_node', 'page_faults', 'reservations']
   executable(name, 'programs' / name + '.c', dependencies: dep_libcoronet_node)
 endforeach
 executable('replica_calls', 'programs/replica_calls.c', dependencies: dep_libcoronet)

@@ -3,6 +3,7 @@
 """Embedded nodes in one ring with daemons, on kernel UDP: order, sleeping, pause, close
 and reopen, other clients and tools; and that the node leaves its process alone."""
 
+import argparse
 import signal
 import subprocess
 import sys
@@ -87,7 +88,19 @@ def bench(args):
             raise vsrun.Failed("".join(outputs))
 
 
+def many_groups(args: argparse.Namespace) -> None:
+    """A process's 1,024 groups are joined on its node, and sleep in one epoll set."""
+    kind = kind_of(args, False)
+    with netns.Cluster({1: kind}) as cluster:
+        node = cluster.nodes[1]
+        done = cluster.run(1, [program(args, "tests", "integration", "embedded_groups"), node.conf,
+                               kind.engine_dir(node)], check=False)
+        if done.returncode != 0:
+            raise vsrun.Failed(f"status {done.returncode}: {done.stdout}{done.stderr}")
+
+
 PARTS = [("guest", lambda args: guest(args, False)),
+         ("many groups", many_groups),
          ("udpu", ring),
          ("multicast", lambda args: ring(args, transport="udp")),
          ("pause", pause),

@@ -226,6 +226,9 @@ static bool arm(struct cn_group *g, bool polls)
 	cs_error_t err =
 		g->error != CS_OK ? g->error : g->link.ops->arm(g->link.env, g->cursor, polls);
 
+	if (err == CS_OK && g->link.ops->node_fd != NULL && g->epfd >= 0) {
+		err = cn_group_watch_node(g);
+	}
 	if (err != CS_ERR_TRY_AGAIN) {
 		g->error = err;
 	}
@@ -268,9 +271,11 @@ CN_PUBLIC cs_error_t coronet_poll(
 
 static cs_error_t sleep_on_descriptors(struct cn_group *g, int timeout_ms)
 {
-	struct pollfd p[] = {{.fd = g->link.ops->fd(g->link.env), .events = POLLIN},
-		{.fd = g->layer_fd, .events = POLLIN}};
-	int n = poll(p, g->layer_fd >= 0 ? 2 : 1, timeout_ms);
+	const struct cn_group_link_ops *ops = g->link.ops;
+	struct pollfd p[] = {{.fd = ops->fd(g->link.env), .events = POLLIN},
+		{.fd = g->layer_fd, .events = POLLIN},
+		{.fd = ops->node_fd != NULL ? ops->node_fd(g->link.env) : -1, .events = POLLIN}};
+	int n = poll(p, CN_ARRAY_LEN(p), timeout_ms);
 
 	if (n < 0) {
 		return errno == EINTR ? CS_ERR_INTERRUPT : CS_ERR_NO_MEMORY;

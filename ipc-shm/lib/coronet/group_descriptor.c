@@ -25,6 +25,7 @@ cs_error_t cn_group_watch_link(struct cn_group *g)
 
 void cn_group_unwatch_link(struct cn_group *g)
 {
+	cn_group_unwatch_node(g);
 	if (g->epfd >= 0) {
 		/* It fails if the link is not in the set. */
 		(void)epoll_ctl(g->epfd, EPOLL_CTL_DEL, g->link.ops->fd(g->link.env), NULL);

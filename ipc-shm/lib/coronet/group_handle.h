@@ -11,6 +11,7 @@
 #include "ipc-shm/lib/coronet/group_large.h"
 #include "ipc-shm/lib/coronet/group_view.h"
 #include "ipc-shm/proto/native.h"
+#include "rings/base/list.h"
 #include "rings/base/time.h"
 #include "rings/ring/spsc_var.h"
 
@@ -48,6 +49,9 @@ struct cn_group_link_ops {
 	 */
 	cs_error_t (*arm)(void *env, uint64_t cursor, bool polls);
 	int (*fd)(void *env);
+	/** Gives the descriptor of an embedded node, which a sleep needs too. NULL: it is a daemon.
+	 */
+	int (*node_fd)(void *env);
 	/** Waits for the answer to CN_ASK_CPG_RECORD, and returns it. NULL: there is no node. */
 	cs_error_t (*find_record)(void *env, const struct cn_ipc_cpg_name *group);
 	/**
@@ -105,6 +109,12 @@ struct cn_group_progress {
 	bool in_order;       /**< a record was sent as an ordered message, and has not come back */
 };
 
+/** Whether a group's descriptor includes its embedded node's; see group_node_watch.c. */
+struct cn_node_watch {
+	enum cn_node_watch_role { CN_NODE_UNLISTED, CN_NODE_WATCHER, CN_NODE_OTHER } role;
+	struct cn_list place;
+};
+
 /** A membership. */
 struct cn_group {
 	struct cn_group_link link;
@@ -126,6 +136,7 @@ struct cn_group {
 	void *layer_env;
 	int layer_fd; /**< see cn_group_watch(); -1: none */
 	int epfd;     /**< what coronet_fd() gives; -1: not asked for yet */
+	struct cn_node_watch node_watch;
 
 	uint32_t options; /**< enum cn_group_option */
 	enum cn_group_config config;
@@ -228,5 +239,14 @@ CN_MUST_CHECK cs_error_t cn_group_watch_link(struct cn_group *g);
 
 /** Takes the link out of g->epfd. @role owner of g */
 void cn_group_unwatch_link(struct cn_group *g);
+
+/** Has g->epfd include the embedded node. @return CS_OK; CS_ERR_NO_RESOURCES. @role owner of g */
+CN_MUST_CHECK cs_error_t cn_group_watch_node(struct cn_group *g);
+
+/** Leaves the embedded node, if there is one, to another group's descriptor. @role owner of g */
+void cn_group_unwatch_node(struct cn_group *g);
+
+/** In a new child of fork(), whose sets are still its parent's. @role any */
+void cn_group_forget_node_watchers(void);
 
 #endif

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A group on an embedded node. It is a client of that node's IPC server like any other, so this
- * wraps the link of group_daemon.c: each poll first runs a step of the node, and the descriptor is
- * an epoll set of the client's socket and the node's own descriptor.
+ * wraps the link of group_daemon.c: each poll first runs a step of the node, and a sleep also
+ * needs the node's own descriptor.
  */
 #include "ipc-shm/lib/coronet/group_daemon.h"
 
 #include "ipc-shm/client/local_node.h"
 #include "rings/base/clock.h"
-#include "rings/base/descriptor.h"
 
 #include <coronet/node.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 
 /** How long a join waits for the node's first ring. */
 #define READY_TIMEOUT CN_SEC(5)
@@ -24,7 +21,7 @@ struct link {
 	const struct coronet_node *node;
 	const struct cn_group_link_ops *client; /**< the wrapped link */
 	void *client_env;
-	int epfd;
+	int node_fd;
 };
 
 /** To a group, a node that is closed is gone. One that another thread runs makes progress. */
@@ -66,15 +63,21 @@ static cs_error_t arm(void *env, uint64_t cursor, bool polls)
 	const struct link *l = env;
 	cs_error_t err = group_error(l->node->arm()); /* first: it may deliver */
 
-	(void)polls; /* an epoll set does not pass a hang-up on */
-	return err == CS_OK ? l->client->arm(l->client_env, cursor, false) : err;
+	return err == CS_OK ? l->client->arm(l->client_env, cursor, polls) : err;
 }
 
 static int fd_of(void *env)
 {
 	const struct link *l = env;
 
-	return l->epfd;
+	return l->client->fd(l->client_env);
+}
+
+static int node_fd_of(void *env)
+{
+	const struct link *l = env;
+
+	return l->node_fd;
 }
 
 static cs_error_t find_record(void *env, const struct cn_ipc_cpg_name *group)
@@ -88,16 +91,10 @@ static void close_link(void *env, bool forked)
 {
 	struct link *l = env;
 
-	cn_descriptor_close(&l->epfd);
 	l->client->close(l->client_env, forked);
 	if (!forked) {
 		free(l);
 	}
-}
-
-static bool watch(const struct link *l, int fd)
-{
-	return epoll_ctl(l->epfd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
 /** Turns a client's link into ours; closes it on failure. */
@@ -109,21 +106,17 @@ static cs_error_t wrap(const struct coronet_node *node, struct cn_group_link *li
 		.idle = idle,
 		.arm = arm,
 		.fd = fd_of,
+		.node_fd = node_fd_of,
 		.find_record = find_record,
 		.close = close_link};
 	struct link *l = malloc(sizeof *l);
-	int node_fd;
 
 	if (l == NULL) {
 		link->ops->close(link->env, false);
 		return CS_ERR_NO_MEMORY;
 	}
-	*l = (struct link){.node = node,
-		.client = link->ops,
-		.client_env = link->env,
-		.epfd = epoll_create1(EPOLL_CLOEXEC)};
-	if (node->fd(&node_fd) != CS_OK || !watch(l, node_fd) ||
-		!watch(l, l->client->fd(l->client_env))) {
+	*l = (struct link){.node = node, .client = link->ops, .client_env = link->env};
+	if (node->fd(&l->node_fd) != CS_OK) {
 		close_link(l, false);
 		return CS_ERR_NO_RESOURCES;
 	}

@@ -19,6 +19,7 @@ static struct cn_group *inherited;
  */
 static void forget_in_child(void)
 {
+	cn_group_forget_node_watchers();
 	for (uint32_t i = 0; i < CN_GROUP_HANDLES; i++) {
 		struct cn_group_slot *s = &cn_group_slots[i];
 
@@ -102,6 +103,7 @@ CN_PUBLIC cs_error_t coronet_leave(coronet_group_t group)
 	if (g->layer != NULL) {
 		g->layer->close(g);
 	}
+	cn_group_unwatch_node(g);
 	cn_group_descriptor_close(g);
 	g->link.ops->close(g->link.env, false);
 	cn_group_view_fini(&g->view);

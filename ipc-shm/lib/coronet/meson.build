@@ -1,7 +1,7 @@
 # libcoronet.so.1: what Corosync's libraries do not have.
 # Groups without their link to a node, which tests and fuzzers supply themselves.
 group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_layer.c',
-  'group_poll.c', 'group_table.c', 'group_view.c')
+  'group_node_watch.c', 'group_poll.c', 'group_table.c', 'group_view.c')
 # The client of a replicated service, which `coronet replica` has built in too.
 service_client_io = files('alarm.c', 'service/address.c', 'service/address_list.c',
   'service/certificates.c', 'service/client_connection.c', 'service/client_handle.c',

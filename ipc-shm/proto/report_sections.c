@@ -232,6 +232,18 @@ static void get_damage(struct cn_rd *rd, struct cn_report_sections *s)
 	s->damage.offset = get_number(rd);
 }
 
+static void put_snapshot(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->snapshot.index);
+	put_number(w, s->snapshot.round_len);
+}
+
+static void get_snapshot(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->snapshot.index = get_number(rd);
+	s->snapshot.round_len = get_number(rd);
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
@@ -243,6 +255,7 @@ static const struct section {
 	{CN_SECTION_SPANS, put_spans, get_spans},
 	{CN_SECTION_PAST, put_past, get_past},
 	{CN_SECTION_DAMAGE, put_damage, get_damage},
+	{CN_SECTION_SNAPSHOT, put_snapshot, get_snapshot},
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},
 	{CN_SECTION_REFUSALS, put_refusals, get_refusals},

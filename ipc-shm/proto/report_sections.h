@@ -35,6 +35,7 @@ enum cn_report_section_type {
 	CN_SECTION_FITNESS = 10,
 	CN_SECTION_PAST = 11,
 	CN_SECTION_DAMAGE = 12,
+	CN_SECTION_SNAPSHOT = 16,
 };
 
 enum cn_replica_time {
@@ -94,6 +95,12 @@ struct cn_damage_report {
 	uint64_t offset;     /**< of that block [bytes] */
 };
 
+/** Of a durable replica whose snapshots copy its state. */
+struct cn_snapshot_report {
+	uint64_t index;     /**< of its last snapshot, or 0 */
+	uint64_t round_len; /**< the log after which it takes the next; 0: unknown [bytes] */
+};
+
 struct cn_report_sections {
 	struct cn_logic_report logic;
 	struct cn_spans_report spans;
@@ -103,6 +110,7 @@ struct cn_report_sections {
 	struct cn_fitness_report fitness;
 	struct cn_past_report past;
 	struct cn_damage_report damage;
+	struct cn_snapshot_report snapshot;
 };
 
 /** The reported doubts, and those that follow from the verdict on the replies. @role any */

@@ -104,6 +104,7 @@ struct cn_durable_status {
 	enum cn_replica_mode mode;
 	struct cn_service_report service;
 	struct cn_past_report past;
+	struct cn_snapshot_report snapshot;
 };
 
 /** @return the memory that a replica needs [bytes]. @role any */

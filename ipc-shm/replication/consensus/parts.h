@@ -180,6 +180,14 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d);
 /** Takes the replica's own snapshots. @role owner */
 void cn_durable_snapshot_tick(struct cn_durable *d);
 
+/* snapshot_turn.c */
+
+/** @return the log after which a voter takes its next snapshot; 0: it takes no turns. @role owner
+ */
+uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d);
+/** @return whether a snapshot is due early, to keep the voters' apart. @role owner */
+bool cn_durable_has_snapshot_turn(const struct cn_durable *d);
+
 /* apply.c */
 
 /** @return the highest index that the program's state may hold. @role owner */

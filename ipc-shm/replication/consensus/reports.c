@@ -76,7 +76,8 @@ static void hear_peer(
 		.clock_offset = r->clock_ns - d->host.clock(d->host.env),
 		.sync_ns = r->sync_ns,
 		.wait_ns = r->wait_ns,
-		.past = r->sections.past};
+		.past = r->sections.past,
+		.snapshot = r->sections.snapshot};
 	cn_durable_keep_majority_clock(d);
 }
 

@@ -17,6 +17,7 @@ struct cn_durable_report {
 	uint64_t clock_offset; /**< its wall clock less our monotonic one; wraps */
 	cn_ns sync_ns, wait_ns;
 	struct cn_past_report past;
+	struct cn_snapshot_report snapshot;
 };
 
 /** reports.c */

@@ -57,6 +57,9 @@ bool cn_durable_room_fits_snapshot(const struct cn_durable *d);
 /** @return whether a snapshot is due early, for lack of room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);
 
+/** @return the log that a snapshot can be followed by before that [bytes]. @role owner */
+uint64_t cn_durable_room_round_len(const struct cn_durable *d);
+
 /** @return whether more log may take room that the next snapshot needs. @role owner */
 bool cn_durable_room_is_used_up(const struct cn_durable *d);
 

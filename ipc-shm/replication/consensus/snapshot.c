@@ -222,7 +222,8 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 		d->log.snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] == 0) {
 		enough = 0;
 	}
-	return (cn_durable_applied_log_len(d) >= enough || cn_durable_room_is_short(d)) &&
+	return (cn_durable_applied_log_len(d) >= enough || cn_durable_room_is_short(d) ||
+		       cn_durable_has_snapshot_turn(d)) &&
 	       d->apply.last_write != 0 && d->apply.point.index > d->log.snapshot.point.index &&
 	       d->apply.point.index <= d->log.safe;
 }

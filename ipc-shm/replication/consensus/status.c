@@ -170,6 +170,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.awaits_snapshot = d->room.is_stalled,
 		.commit = d->reports.known,
 		.past = d->past.kept.report,
+		.snapshot = {d->log.snapshot.point.index, cn_durable_snapshot_round_len(d)},
 		.conflict = d->versions.conflict,
 		.doubts = d->fitness.own.doubts,
 		.awaits_twin = cn_durable_awaits_twin(d),
@@ -197,9 +198,9 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 
 uint64_t cn_durable_summary(const struct cn_durable_status *s)
 {
-	/* Epochs, sets and changes only grow, so their sum changes with each. */
+	/* Epochs, sets, changes and snapshots only grow, so their sum changes with each. */
 	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->past.differed_at +
-		       s->n_span_changes)
+		       s->n_span_changes + s->snapshot.index)
 		       << 32 |
 	       s->base.reason << 24 | s->voters.n << 18 | s->base.state << 15 | s->doubts << 9 |
 	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
@@ -228,6 +229,7 @@ void cn_durable_report(
 		.mode = (uint8_t)s->mode,
 		.sequencer = s->base.sequencer,
 		.service = s->service,
+		.sections.snapshot = s->snapshot,
 		.sections.past = s->past};
 	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);
 }

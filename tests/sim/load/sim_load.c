@@ -7,9 +7,11 @@
  * W1: a client that polls keeps its session. W2: a dead client's session ends in bounded time. W3:
  * away from faults, a modest client's wait has a bound that no backlog enters. W4: memory stays
  * within its limits. W5: each call completes. Every fifth seed is a run of finite_disks.c instead.
+ * Each seed also has a run of snapshot_turns.c.
  */
 #include "ipc-shm/replication/consensus/parts.h"
 #include "tests/sim/load/finite_disks.h"
+#include "tests/sim/load/snapshot_turns.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/seeds.h"
 #include "tests/unit/durable/bed_service.h"
@@ -34,6 +36,7 @@
 	X(FAILOVER, "failovers") \
 	X(EXPIRED, "sessions of dead clients that have ended") \
 	X(SNAPSHOT, "snapshots on finite disks") \
+	X(TURN, "snapshots that were taken in turn") \
 	X(SLOW_QUERY, "queries of seconds")
 /* clang-format on */
 #define ENUMERATOR(name, text) MARK_##name,
@@ -371,6 +374,7 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 {
 	memset(&run, 0, sizeof run);
 	*ret = (struct cn_check){0};
+	marks[MARK_TURN] += cn_snapshot_turns_run(seed, verbose, ret);
 	if (seed % 5 == 0) {
 		marks[MARK_SNAPSHOT] += cn_finite_disks_run(seed, seed % 10 != 0, verbose, ret);
 		return;

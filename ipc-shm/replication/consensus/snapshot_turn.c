@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Voters take their snapshots in turn. A program may stop for the copy of its state, and equal logs
+ * would make all replicas stop together.
+ *
+ * Each voter reports the index of its last snapshot, and its *round*: the log after which it takes
+ * the next at the latest. Those with newer snapshots follow this replica, and each needs one n-th
+ * of the shortest round for itself. So a replica goes early when its followers would otherwise lack
+ * that share. It never goes late, and so waits for no peer and takes no more disk space. Once the
+ * voters are evenly spread, none goes early. Nothing is remembered, so that holds through restarts.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Orders snapshots by age. Of two with one index, the lower id's is the older. */
+static bool is_newer(const struct cn_durable_report *a, uint64_t index, uint32_t id)
+{
+	return a->snapshot.index != index ? a->snapshot.index > index : a->id > id;
+}
+
+/** A peer's snapshot ahead of the own state means that this replica is catching up. */
+static bool follows(const struct cn_durable *d, const struct cn_durable_report *r)
+{
+	return r->snapshot.round_len != 0 &&
+	       is_newer(r, d->log.snapshot.point.index, d->log.state.replica) &&
+	       r->snapshot.index <= d->apply.point.index &&
+	       cn_durable_is_voter(cn_durable_known_voters(d), r->id) &&
+	       cn_durable_same_group(r->commit.group, d->log.state.group);
+}
+
+uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d)
+{
+	if (d->config.own_state || d->log.phase != CN_LOG_OPEN) {
+		return 0;
+	}
+	return CN_MAX(
+		d->host.limits.log_min, CN_MIN(d->log.snapshot_len, cn_durable_room_round_len(d)));
+}
+
+/** @return how many of the followers come before this one, with itself */
+static uint64_t place_of(const struct cn_durable *d, const struct cn_durable_report *follower)
+{
+	uint64_t place = 0;
+
+	for (const struct cn_durable_report *r = d->reports.of; r < d->reports.of + d->reports.n;
+		r++) {
+		place += !is_newer(r, follower->snapshot.index, follower->id) && follows(d, r);
+	}
+	return place;
+}
+
+bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
+{
+	const struct cn_durable_report *const end = d->reports.of + d->reports.n;
+	const struct cn_voters *voters = cn_durable_known_voters(d);
+	const uint64_t log_len = cn_durable_applied_log_len(d);
+	const uint64_t applied = d->apply.point.index;
+	uint64_t shortest;
+	uint64_t entry_len;
+	bool is_due;
+
+	if (d->config.own_state || applied <= d->log.snapshot.point.index ||
+		log_len * voters->n < d->host.limits.log_min) {
+		return false;
+	}
+	shortest = cn_durable_snapshot_round_len(d);
+	is_due = log_len >= shortest && voters->n > 1;
+	for (const struct cn_durable_report *r = d->reports.of; r < end; r++) {
+		shortest = follows(d, r) ? CN_MIN(shortest, r->snapshot.round_len) : shortest;
+	}
+	/* A peer's log is estimated by the mean length of the own entries. */
+	entry_len = log_len / (applied - d->log.snapshot.point.index);
+	for (const struct cn_durable_report *r = d->reports.of; r < end && !is_due; r++) {
+		is_due = follows(d, r) && entry_len * (applied - r->snapshot.index) +
+							  shortest / voters->n * place_of(d, r) >=
+						  r->snapshot.round_len;
+	}
+	return is_due && cn_durable_is_voter(voters, d->log.state.replica) &&
+	       cn_durable_room_fits_snapshot(d);
+}

@@ -73,6 +73,9 @@ enum cn_service_state {
 	CN_SERVICE_BEGUN = 2
 };
 
+/** Pending timers of a group. It decides outcomes, so it is part of the stored format. */
+#define CN_SERVICE_TIMERS_MAX (1u << 20)
+
 struct cn_service_report {
 	uint32_t state; /**< enum cn_service_state */
 	/* Of the group. */

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The last release's service and its clients, in C and Python, work with today's."""
 
+import argparse
 import os
 import shutil
 import subprocess
@@ -96,6 +97,20 @@ def results(args):
         return f"{count} results"
 
 
+def cancels_beside_the_release(args: argparse.Namespace) -> str:
+    """Two replicas cancel every timer. The release's keeps them, so they fire at all three."""
+    with Chain(args, kind=args.new.kind()) as group:
+        group.start(1, 2, retract=1)
+        group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
+        group.cluster.nodes[3].kind = args.old.kind()
+        group.start(3)
+        group.whole()
+        group.start_clients()
+        group.working(writes=20)
+        expect("differ" not in group.coronet(1, "diagnose").stdout, "the replicas differ")
+        return group.verdict()
+
+
 def python(args):
     """The release's test_python.py on today's build, with the package of either version."""
     top = tempfile.mkdtemp()
@@ -174,7 +189,7 @@ def beside_certificates(args):
 
 def main():
     args = release.arguments(__doc__)
-    parts = [upgrade, results, python, old_followers, old_replicas,
+    parts = [upgrade, results, cancels_beside_the_release, python, old_followers, old_replicas,
              *[beside_certificates] * args.full]
     release.parts(args, [(part.__name__, part) for part in parts])
 

@@ -7,6 +7,8 @@
 
 /** The log that a replica writes between two snapshots, and a spare segment [bytes]. */
 #define LOG_ROOM ((uint64_t)100 << 20)
+/** So many percent of the limit on pending timers are a finding. */
+#define TIMERS_PERCENT 80u
 
 /** Replicas that do not report are given the benefit of the doubt: nothing says that they fail. */
 static void check_copies(
@@ -75,12 +77,33 @@ static void check_replica(const struct cn_status *s, const struct cn_replica_gro
 	}
 }
 
+/** The timers are the group's, so one finding stands for all replicas. */
+static void check_timers(
+	const struct cn_status *s, const struct cn_replica_group *g, struct cn_findings *f)
+{
+	const size_t limit = CN_SERVICE_TIMERS_MAX;
+	uint64_t most = 0;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		const uint64_t n = cn_replica_query_health(s, r)->service.timers;
+
+		most = CN_MAX(most, n);
+	}
+	if (most * 100 >= limit * TIMERS_PERCENT) {
+		cn_findings_add(f, "timers",
+			"Group \"%s\" has %llu pending timers, and refuses more than %zu. Have its "
+			"program cancel those that it no longer needs.",
+			g->name, (unsigned long long)most, limit);
+	}
+}
+
 void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
 {
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		const struct cn_phrase undecided = cn_logic_output_undecided(s, &g);
 
 		check_copies(s, &g, f);
+		check_timers(s, &g, f);
 		if (undecided.text[0] != '\0') {
 			cn_findings_add(f, "replies", "%s", undecided.text);
 		}

@@ -52,6 +52,10 @@ static void print_operation(const struct cn_service_op *op)
 		(void)printf(op == NULL ? "\"malformed\"" : "\"service_begin\"");
 		return;
 	}
+	if (op->kind == CN_OP_CLOCK) {
+		(void)printf("\"clock\"");
+		return;
+	}
 	(void)printf("\"%s\", \"session\": %" PRIu64, op->kind == CN_OP_ACK ? "ack" : "attach",
 		op->session);
 	if (op->kind == CN_OP_ATTACH) {

@@ -154,7 +154,7 @@ cs_error_t coronet_replica_identity(coronet_group_t group, uint64_t session, cha
 
 /**
  * Within apply(): has one write of kind CORONET_WRITE_TIMER applied at all replicas, with a
- * `time_ns` of at least this one. A timer cannot be cancelled: ignore it when it comes.
+ * `time_ns` of at least this one.
  *
  * @param time_ns since 1970; compute it from the write's, never from a clock
  * @param tag     comes back in that write
@@ -162,6 +162,17 @@ cs_error_t coronet_replica_identity(coronet_group_t group, uint64_t session, cha
  *   CS_ERR_BAD_OPERATION: not within apply(), or timers have not begun
  */
 cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint64_t tag);
+
+/**
+ * Within apply(): cancels one pending timer that was set with this `time_ns` and `tag`. A timer
+ * that any replica has kept fires at all. So a program that begins to cancel must go on ignoring
+ * outdated timers and the result, or else give its rules a new version.
+ *
+ * @return the same at every replica: CS_OK: it never fires; CS_ERR_TIMEOUT: `time_ns` is not after
+ *   the write's, so such a timer has fired or is about to; CS_ERR_NOT_EXIST: there is none;
+ *   CS_ERR_BAD_OPERATION: not within apply(), or timers have not begun
+ */
+cs_error_t coronet_replica_cancel_timer(coronet_group_t group, uint64_t time_ns, uint64_t tag);
 
 /**
  * With `own_state` and `service`: gives the sessions, unread replies and timers that belong to the

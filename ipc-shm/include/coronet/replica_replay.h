@@ -21,9 +21,9 @@ extern "C" {
  * its replica stopped are replayed too, although the group may have gone on without them.
  *
  * Of a service, apply() gets the requests, ends of sessions and timers that the replicas applied.
- * It may call coronet_replica_reply(), _publish(), _wake_at() and _identity() with any handle;
- * nothing is sent. They return what they did at the replicas if the replay begins with the first
- * write, with the snapshot, or with `sessions`.
+ * It may call coronet_replica_reply(), _publish(), _wake_at(), _cancel_timer() and _identity() with
+ * any handle; nothing is sent. They return what they did at the replicas if the replay begins with
+ * the first write, with the snapshot, or with `sessions`.
  *
  * @param config `size`, `directory` and apply() are needed; `state_index`, `sessions`, `context`,
  *   the versions and the restore callbacks are used; the rest is ignored

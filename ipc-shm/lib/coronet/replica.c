@@ -336,6 +336,15 @@ CN_PUBLIC cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t tim
 	return err == CS_OK ? cn_sessions_wake_at(all, time_ns, tag) : err;
 }
 
+CN_PUBLIC cs_error_t coronet_replica_cancel_timer(
+	coronet_group_t group, uint64_t time_ns, uint64_t tag)
+{
+	struct cn_sessions *all;
+	const cs_error_t err = find_sessions(group, &all);
+
+	return err == CS_OK ? cn_sessions_cancel_timer(all, time_ns, tag) : err;
+}
+
 CN_PUBLIC cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, size_t *len)
 {
 	struct cn_replica_base *r;

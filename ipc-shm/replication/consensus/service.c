@@ -176,6 +176,7 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,
 		.applied = d->apply.point.index,
+		.applied_ns = d->apply.point.time_ns,
 		.differed_at = d->past.kept.report.differed_at,
 		.n_reads_done = d->reads.service.n_done,
 		.allowance = d->pace.allowance,

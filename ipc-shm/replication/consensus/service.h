@@ -28,6 +28,7 @@ struct cn_durable_standing {
 	uint64_t incarnation;
 	uint64_t first;       /**< the lowest index of its log */
 	uint64_t applied;     /**< an index */
+	uint64_t applied_ns;  /**< the time of that entry */
 	uint64_t differed_at; /**< as in struct cn_past_report */
 	uint64_t n_reads_done;
 	uint64_t allowance; /**< own operations that apply() works off in a few milliseconds */

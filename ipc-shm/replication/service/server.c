@@ -201,9 +201,9 @@ static void applied(
 		if (is_own) {
 			cn_server_on_attach(s, entry, outcome);
 		}
-	} else if (op != NULL && op->kind == CN_OP_TIMER) {
+	} else if (op != NULL && (op->kind == CN_OP_TIMER || op->kind == CN_OP_CLOCK)) {
 		s->n_timers_open -= is_own && s->n_timers_open != 0;
-		s->timers_due_at = CN_NEVER;
+		s->timers_due_at = op->kind == CN_OP_TIMER ? CN_NEVER : s->timers_due_at;
 	}
 }
 

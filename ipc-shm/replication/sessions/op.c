@@ -7,7 +7,7 @@ const struct cn_service_op *cn_service_op_of(const struct cn_entry *entry)
 	const struct cn_service_op *op = cn_entry_data(entry);
 
 	if (entry->kind != CN_ENTRY_SERVICE || entry->len < sizeof *op || op->kind < CN_OP_BEGIN ||
-		op->kind > CN_OP_TIMER) {
+		op->kind > CN_OP_CLOCK) {
 		return NULL;
 	}
 	if (op->kind == CN_OP_ATTACH) {

@@ -17,7 +17,10 @@ enum cn_service_op_kind {
 	CN_OP_REQUEST = 3, /**< the request follows */
 	CN_OP_ACK = 4,
 	CN_OP_END = 5,
-	CN_OP_TIMER = 6
+	CN_OP_TIMER = 6,
+	/** Only its entry's time counts. 0.9.0 takes it as malformed, which has no effect either.
+	 */
+	CN_OP_CLOCK = 7
 };
 
 struct cn_service_op {

@@ -79,6 +79,7 @@ void cn_sessions_reset(struct cn_sessions *all)
 	}
 	cn_buffer_free(&all->table);
 	cn_buffer_free(&all->timers);
+	cn_timer_index_drop(&all->timer_index);
 	cn_buffer_free(&all->voids);
 	cn_buffer_free(&all->upgrades);
 	*all = (struct cn_sessions){
@@ -380,7 +381,7 @@ enum cn_sessions_outcome cn_sessions_apply(struct cn_sessions *all, const struct
 		return CN_OUTCOME_APPLIED;
 	}
 	all->state.index = entry->index;
-	if (op == NULL || op->kind == CN_OP_BEGIN) {
+	if (op == NULL || op->kind == CN_OP_BEGIN || op->kind == CN_OP_CLOCK) {
 		return op != NULL ? CN_OUTCOME_APPLIED : CN_OUTCOME_STALE;
 	}
 	/* With `no_sync`, the history can lose the upgrade that the writer had seen. */

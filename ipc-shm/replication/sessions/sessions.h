@@ -8,9 +8,11 @@
 #ifndef CN_SESSIONS_H
 #define CN_SESSIONS_H
 
+#include "ipc-shm/proto/replica_report.h"
 #include "ipc-shm/replication/disk_log/request.h"
 #include "ipc-shm/replication/sessions/buffer.h"
 #include "ipc-shm/replication/sessions/op.h"
+#include "ipc-shm/replication/sessions/timer_index.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
@@ -24,7 +26,7 @@ struct cn_sessions_limits {
 };
 
 #define CN_SESSIONS_LIMITS \
-	((struct cn_sessions_limits){16384, 1u << 20, 65536, 16u << 20, 256u << 20})
+	((struct cn_sessions_limits){16384, CN_SERVICE_TIMERS_MAX, 65536, 16u << 20, 256u << 20})
 
 /** What has become of an entry. All but the first are void. */
 enum cn_sessions_outcome {
@@ -76,10 +78,6 @@ struct cn_service_session {
 	} local;
 };
 
-struct cn_service_timer {
-	uint64_t time_ns, tag;
-};
-
 struct cn_index_range {
 	uint64_t first, last;
 };
@@ -105,6 +103,7 @@ struct cn_sessions {
 	struct cn_buffer voids;  /**< struct cn_index_range, ascending */
 	/** Of struct cn_version_start, ascending. Empty until the first upgrade. */
 	struct cn_buffer upgrades;
+	struct cn_timer_index timer_index;
 	uint32_t version;                 /**< of the last of them, or 0 */
 	size_t unread_len;                /**< of all sessions [bytes] */
 	bool failed;                      /**< memory was short, so the state is wrong */
@@ -198,6 +197,9 @@ cs_error_t cn_sessions_identity(const struct cn_sessions *all, uint64_t id, char
 
 /** @return as coronet_replica_wake_at(). @role owner */
 cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64_t tag);
+
+/** @return as coronet_replica_cancel_timer(). @role owner */
+cs_error_t cn_sessions_cancel_timer(struct cn_sessions *all, uint64_t time_ns, uint64_t tag);
 
 /** @return the time of the earliest timer, or UINT64_MAX. @role owner */
 uint64_t cn_sessions_next_timer(const struct cn_sessions *all);

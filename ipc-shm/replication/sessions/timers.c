@@ -2,6 +2,10 @@
 /*
  * Pending timers. Any replica may write a timer's entry, with a hash of all that it knows to have
  * fired. The entry is void unless just those have, so each timer fires once.
+ *
+ * A timer can be cancelled only while the log's time is before its own, and its entry is written
+ * only afterwards. So no entry is under way for a cancelled timer, and a reader of the log still
+ * needs no program to tell which timers have fired.
  */
 #include "ipc-shm/replication/sessions/sessions.h"
 
@@ -25,22 +29,34 @@ static bool precedes(struct cn_service_timer a, struct cn_service_timer b)
 	return a.time_ns != b.time_ns ? a.time_ns < b.time_ns : a.tag < b.tag;
 }
 
+static void move(struct cn_sessions *all, size_t from, size_t to)
+{
+	heap_of(all)[to] = heap_of(all)[from];
+	if (all->timer_index.cap != 0) {
+		cn_timer_index_move(&all->timer_index, from, to);
+	}
+}
+
 /** Puts a timer into the heap's vacant place i, and moves it up or down from there. */
-static void sift(const struct cn_sessions *all, size_t i, struct cn_service_timer timer)
+static void sift(struct cn_sessions *all, size_t i, struct cn_service_timer timer)
 {
 	struct cn_service_timer *heap = heap_of(all);
+	const size_t n = count(all);
 
 	for (; i != 0 && precedes(timer, heap[(i - 1) / 2]); i = (i - 1) / 2) {
-		heap[i] = heap[(i - 1) / 2];
+		move(all, (i - 1) / 2, i);
 	}
-	for (size_t child = 2 * i + 1; child < count(all); i = child, child = 2 * i + 1) {
-		child += child + 1 < count(all) && precedes(heap[child + 1], heap[child]);
+	for (size_t child = 2 * i + 1; child < n; i = child, child = 2 * i + 1) {
+		child += child + 1 < n && precedes(heap[child + 1], heap[child]);
 		if (!precedes(heap[child], timer)) {
 			break;
 		}
-		heap[i] = heap[child];
+		move(all, child, i);
 	}
 	heap[i] = timer;
+	if (all->timer_index.cap != 0) {
+		cn_timer_index_add(&all->timer_index, i, timer);
+	}
 }
 
 /** The buffer must have room. */
@@ -48,6 +64,9 @@ static void push(struct cn_sessions *all, struct cn_service_timer timer)
 {
 	cn_assert(all->timers.data + all->timers.len + sizeof timer <=
 		  all->timers.memory + all->timers.cap);
+	if (count(all) == all->timer_index.cap) {
+		cn_timer_index_drop(&all->timer_index);
+	}
 	all->timers.len += sizeof timer;
 	sift(all, count(all) - 1, timer);
 }
@@ -56,6 +75,15 @@ static void take_out(struct cn_sessions *all, size_t i)
 {
 	cn_assert(i < count(all));
 	all->timers.len -= sizeof(struct cn_service_timer);
+	if (all->timer_index.cap != 0) {
+		cn_timer_index_remove(&all->timer_index, i);
+	}
+	if (i == count(all)) {
+		return;
+	}
+	if (all->timer_index.cap != 0) {
+		cn_timer_index_remove(&all->timer_index, count(all));
+	}
 	sift(all, i, heap_of(all)[count(all)]);
 }
 
@@ -98,6 +126,32 @@ cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64
 		return CS_ERR_NO_MEMORY;
 	}
 	push(all, (struct cn_service_timer){time_ns, tag});
+	return CS_OK;
+}
+
+/*
+ * The call is left out of `output`. A timer that any replica has kept fires at all of them, so a
+ * program that begins to cancel the timers which it used to ignore differs in nothing.
+ */
+cs_error_t cn_sessions_cancel_timer(struct cn_sessions *all, uint64_t time_ns, uint64_t tag)
+{
+	const struct cn_service_timer timer = {time_ns, tag};
+	struct cn_timer_index *index = &all->timer_index;
+	size_t i;
+
+	if (all->applying == NULL || !cn_sessions_begun(all)) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (time_ns <= all->applying->time_ns) {
+		return CS_ERR_TIMEOUT;
+	}
+	i = index->cap != 0 || cn_timer_index_build(index, heap_of(all), count(all))
+		    ? cn_timer_index_find(index, heap_of(all), timer)
+		    : find(all, timer);
+	if (i >= count(all)) {
+		return CS_ERR_NOT_EXIST;
+	}
+	take_out(all, i);
 	return CS_OK;
 }
 

@@ -13,6 +13,11 @@
  * it only replays the directory, and prints the state. With `stray` each request gets a further
  * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison. With
  * `result_len` a write publishes the state, padded to that length, as often as its index modulo 3.
+ *
+ * With `retract` it cancels each timer at once, and ignores the result. With `renew_ms` each
+ * request also sets a timer for the next multiple of that time, and cancels the one of the request
+ * before, whose result enters the state. With `flood` one request sets so many timers, and the next
+ * cancels them.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -29,6 +34,7 @@ static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
 static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks, stray, result_len;
+static uint64_t retract, renew_ms, flood;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -63,6 +69,30 @@ static void note_identity(const struct coronet_write *write)
 		"an identity is wrong");
 	(void)fprintf(f, "%" PRIu64 " %u %s\n", write->session, write->cause, who);
 	require(fclose(f) == 0, "the file of identities");
+}
+
+static void renew_timer(const struct coronet_write *write)
+{
+	const uint64_t due = (write->time_ns / CN_MS(renew_ms) + 1) * CN_MS(renew_ms);
+	const uint64_t tag = write->session << 32 | write->request;
+	const cs_error_t rc = coronet_replica_cancel_timer(group, due, tag - 1);
+
+	require(coronet_replica_wake_at(group, due, tag) == CS_OK, "a timer is refused");
+	TRACE("renew", tag, rc);
+	state.hash += rc;
+	state.n_timers += rc != CS_OK;
+}
+
+static void flood_timers(void)
+{
+	const bool sets = state.n_timers < flood;
+
+	state.n_timers += sets ? flood : -flood;
+	for (uint64_t i = 0; i < flood; i++) {
+		require((sets ? coronet_replica_wake_at : coronet_replica_cancel_timer)(
+				group, UINT64_MAX / 2 + i * 7919 % flood, i) == CS_OK,
+			"a timer of the flood is refused");
+	}
 }
 
 static void apply(void *context, const struct coronet_write *write)
@@ -101,7 +131,15 @@ static void apply(void *context, const struct coronet_write *write)
 				CS_OK,
 			"a timer is refused");
 		state.n_timers++;
+		if (retract != 0) {
+			(void)coronet_replica_cancel_timer(
+				group, write->time_ns + delay, write->index);
+		}
 	}
+	if (renew_ms != 0) {
+		renew_timer(write);
+	}
+	flood_timers();
 }
 
 static void done(void *context, uint64_t number, cs_error_t result)
@@ -244,6 +282,9 @@ int main(int argc, char **argv)
 	result_len = number_of("result_len");
 	rules = number_of("rules");
 	timer_ms = number_of("timer_ms");
+	retract = number_of("retract");
+	renew_ms = number_of("renew_ms");
+	flood = number_of("flood");
 	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;
 	config.no_reply_comparison = number_of("uncompared") != 0;
 	n_chunks = CHUNKS + (number_of("ballast") << 20) / CORONET_CHUNK_MAX;

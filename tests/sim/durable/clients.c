@@ -171,13 +171,16 @@ static void check_event(struct client *c, const struct coronet_client_event *e)
 static void submit(struct client *c)
 {
 	struct cn_service_client *p = &c->caller.protocol;
-	const struct request r = {.id = run.writes.n,
+	struct request r = {.id = run.writes.n,
 		.padding_len = (uint16_t)(run.writes.n * 7 % 100),
 		.identity = c->caller.identity.name[0],
 		.other = clients[run.writes.n % CLIENTS].session,
 		.delay = chance(CN_PPM / 4) ? below(8 * run.sim->opt.token) : 0};
 	uint64_t number;
 
+	if (r.id % 3 == 0) {
+		service_choose_timer(&r);
+	}
 	if (cn_service_client_n_open(p) < OPEN_MAX &&
 		cn_service_client_call(p, CN_SERVICE_REQUEST, &r, sizeof r, &number) == CS_OK) {
 		c->ids[number % OPEN_MAX] = r.id;

@@ -60,6 +60,7 @@
 	X(DONE, "requests done") \
 	X(ANSWERED, "queries answered") \
 	X(TIMER, "timers fired") \
+	X(CANCELLED, "timers cancelled") \
 	X(FOLLOWED, "writes followed") \
 	X(RESULT, "results that subscribers have got") \
 	X(BEHIND, "subscribers that were too far behind") \

@@ -8,7 +8,7 @@
 #define END_TOKENS 400u
 
 struct event {
-	enum { REQUEST, REPLY, END, TIMER_SET, TIMER_FIRED } kind;
+	enum { REQUEST, REPLY, END, TIMER_SET, TIMER_FIRED, TIMER_CANCELLED } kind;
 	uint64_t subject; /**< a session, or a timer's tag */
 	uint64_t value;   /**< an index, or a timer's time */
 };
@@ -17,6 +17,7 @@ struct cn_sim_port ports[SLOTS_MAX];
 static CN_TRACE_VEC(struct event) events;
 static struct cn_sessions_limits limits;
 static uint32_t cost_ppm;
+static bool cancels;
 static struct cn_buffer saved[SLOTS_MAX];
 
 /** @return how many such events there are; *ret is the value of the nth */
@@ -50,9 +51,9 @@ uint32_t service_version_at(uint64_t index)
 	return n != 0 ? run.history.at[n - 1].version : 0;
 }
 
-bool service_has_few_timers(void)
+bool service_sees_timers(void)
 {
-	return limits.timers != CN_SESSIONS_LIMITS.timers;
+	return cancels || limits.timers != CN_SESSIONS_LIMITS.timers;
 }
 
 uint64_t service_n_requests(uint64_t session)
@@ -63,6 +64,27 @@ uint64_t service_n_requests(uint64_t session)
 bool service_has_ended(uint64_t session)
 {
 	return count(END, session, 0, &(uint64_t){0}) != 0;
+}
+
+static bool is_cancelled(uint64_t tag)
+{
+	return count(TIMER_CANCELLED, tag, 0, &(uint64_t){0}) != 0;
+}
+
+void service_choose_timer(struct request *r)
+{
+	const uint64_t now = run.history.n != 0 ? run.history.at[run.history.n - 1].time_ns : 0;
+
+	/* The next one that is due is the likeliest to have its entry under way. */
+	for (uint32_t i = 0; cancels && i < events.n; i++) {
+		const struct event *e = &events.at[i];
+
+		if (e->kind == TIMER_SET && e->value > now &&
+			(r->cancels_tag == 0 || e->value < r->cancels_ns)) {
+			r->cancels_tag = e->subject;
+			r->cancels_ns = e->value;
+		}
+	}
 }
 
 /** The outcomes enter the state, so D2 compares the replicas' sessions too. */
@@ -83,6 +105,19 @@ static void spend(const struct slot *s)
 	}
 }
 
+static void cancel_timer(struct slot *s, const struct coronet_write *w, bool is_first)
+{
+	const struct request *r = w->data;
+	const cs_error_t err =
+		cn_sessions_cancel_timer(cn_durable_sessions(s->d), r->cancels_ns, r->cancels_tag);
+
+	EXPECT(!is_first || (err == CS_OK) ==
+				    (r->cancels_ns > w->time_ns && !is_cancelled(r->cancels_tag)),
+		"V16", "timer %lu gets the result %d at index %lu", r->cancels_tag, err, w->index);
+	record(s, is_first, err, (struct event){TIMER_CANCELLED, r->cancels_tag, w->index});
+	run.marks[MARK_CANCELLED] += is_first && err == CS_OK;
+}
+
 static void apply_request(struct slot *s, const struct coronet_write *w, bool is_first)
 {
 	struct cn_sessions *all = cn_durable_sessions(s->d);
@@ -97,6 +132,9 @@ static void apply_request(struct slot *s, const struct coronet_write *w, bool is
 		record(s, is_first,
 			cn_sessions_reply(all, to[i], reply, sizeof *reply + r->padding_len),
 			(struct event){REPLY, to[i], w->index});
+	}
+	if (r->cancels_tag != 0) {
+		cancel_timer(s, w, is_first);
 	}
 	if (r->delay != 0) {
 		record(s, is_first,
@@ -132,6 +170,8 @@ uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_fi
 		EXPECT((w->time_ns >= due && count(TIMER_FIRED, w->tag, 0, &due) == 0) ||
 				upgrade_may_fire_wrongly(),
 			"V4", "timer %lu fires early or again, at index %lu", w->tag, w->index);
+		EXPECT(!is_cancelled(w->tag), "V16", "cancelled timer %lu fires at index %lu",
+			w->tag, w->index);
 		*CN_TRACE_PUSH(&events) = (struct event){TIMER_FIRED, w->tag, 0};
 		run.marks[MARK_TIMER]++;
 	} else {
@@ -214,6 +254,7 @@ cn_ns service_step(struct slot *s)
 void service_begin(void)
 {
 	limits = CN_SESSIONS_LIMITS;
+	cancels = chance(CN_PPM / 2);
 	cost_ppm = chance(CN_PPM / 2) ? (uint32_t)cn_rng_scale(&run.rng, CN_PPM / 4) : 0;
 	if (chance(CN_PPM / 4)) {
 		limits = (struct cn_sessions_limits){.sessions = 4,
@@ -262,7 +303,7 @@ void service_end(void)
 	for (uint32_t i = 0; i < events.n && all_is_over(); i++) {
 		const struct event *e = &events.at[i];
 
-		EXPECT(e->kind != TIMER_SET ||
+		EXPECT(e->kind != TIMER_SET || is_cancelled(e->subject) ||
 				count(TIMER_FIRED, e->subject, 0, &(uint64_t){0}) != 0,
 			"V4", "timer %lu is lost", e->subject);
 	}

@@ -22,6 +22,7 @@
  * gets each result once and in order, and nothing else. V13: it is too far behind only for a cause.
  * V14: an answer has exactly the writes up to its index.
  * V15: a client is slower to leave a silent replica only by the pause that this one has asked for.
+ * V16: a timer can be cancelled just while it is pending and not due, and then never fires.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H
@@ -32,11 +33,12 @@
 #define SUBSCRIBERS 2u
 
 struct request {
-	uint32_t id;          /**< in run.writes */
-	uint16_t padding_len; /**< of its replies [bytes] */
-	char identity;        /**< of its client; 0: none */
-	uint64_t other;       /**< a session that gets a reply too */
-	cn_ns delay;          /**< of a timer; 0: none */
+	uint32_t id;                      /**< in run.writes */
+	uint16_t padding_len;             /**< of its replies [bytes] */
+	char identity;                    /**< of its client; 0: none */
+	uint64_t other;                   /**< a session that gets a reply too */
+	cn_ns delay;                      /**< of a timer; 0: none */
+	uint64_t cancels_ns, cancels_tag; /**< a timer that it cancels; 0: none */
 };
 
 extern struct cn_sim_port ports[SLOTS_MAX];
@@ -49,8 +51,10 @@ extern struct cn_sim_port ports[SLOTS_MAX];
 uint64_t service_reply_index(uint64_t session, uint64_t serial);
 /** @return the version of the history's write at this index, or of the last one before */
 uint32_t service_version_at(uint64_t index);
-/** Whether the limit on timers can be reached, so that other timers would change the state. */
-bool service_has_few_timers(void);
+/** Whether the program cancels timers or can reach their limit, so that others change its state. */
+bool service_sees_timers(void);
+/** Has the request cancel a timer, if this run's program does that. */
+void service_choose_timer(struct request *r);
 uint64_t service_n_requests(uint64_t session);
 /** Whether the history has ended the session, or dropped its replies. */
 bool service_has_ended(uint64_t session);

@@ -269,7 +269,7 @@ static void forget_the_version(void)
 	process_end(odd, false);
 	plan.odd = odd;
 	odd->was_faulty = true;
-	plan.odd_until = service_has_few_timers() ? 0 : last_write();
+	plan.odd_until = service_sees_timers() ? 0 : last_write();
 	plan.n_incidents = n_incidents;
 	ending_wait(1);
 	since = run.sim->now;

@@ -254,6 +254,19 @@ static void warning_or_little_space__finding(void **state)
 	assert_int_equal(may_stop(), CN_STOP_NO);
 }
 
+static void timers_at_80_percent__one_finding(void **state)
+{
+	(void)state;
+	for (uint32_t i = 0; i < 3; i++) {
+		replica[i].disk_free = 1u << 30;
+		s.replica_health[i].is_known = 1;
+		s.replica_health[i].service.timers = 838860;
+	}
+	expect_finding(NULL, NULL);
+	s.replica_health[1].service.timers = s.replica_health[2].service.timers = 838861;
+	expect_finding("timers", "has 838861 pending timers, and refuses more than 1048576");
+}
+
 static void check__voters_or_state_out_of_range__refused(void **state)
 {
 	(void)state;
@@ -283,6 +296,7 @@ int main(void)
 		TEST(rollback__finding),
 		TEST(voter_is_dead_beside_a_non_voter__the_voter_is_named),
 		TEST(warning_or_little_space__finding),
+		TEST(timers_at_80_percent__one_finding),
 		TEST(check__voters_or_state_out_of_range__refused),
 	};
 

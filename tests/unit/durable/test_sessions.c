@@ -81,6 +81,49 @@ static void fire__before_its_time__is_void(void **state)
 	assert_int_equal(cn_sessions_next_timer(&all), 1001);
 }
 
+/** Equal timers share a chain, and the heap outgrows its index several times. */
+static void cancel__among_equal_and_growing_timers__takes_out_just_one(void **state)
+{
+	static struct cn_service_op ops[3000];
+	uint32_t n_pending[500] = {0};
+	size_t n;
+
+	(void)state;
+	for (uint64_t i = 0; i < CN_ARRAY_LEN(ops); i++) {
+		const uint64_t set = i * 37 % 500;
+		const uint64_t cancelled = i * i % 499;
+
+		assert_int_equal(cn_sessions_wake_at(&all, 1 + set / 2, set % 2), CS_OK);
+		n_pending[set]++;
+		assert_int_equal(cn_sessions_cancel_timer(&all, 1 + cancelled / 2, cancelled % 2),
+			n_pending[cancelled] != 0 ? CS_OK : CS_ERR_NOT_EXIST);
+		n_pending[cancelled] -= n_pending[cancelled] != 0;
+	}
+	n = cn_sessions_due_timers(&all, 1000, ops, CN_ARRAY_LEN(ops));
+	for (uint64_t key = 500; key-- > 0;) {
+		for (; n_pending[key] != 0; n_pending[key]--) {
+			assert_int_not_equal(n--, 0);
+			assert_int_equal(2 * (ops[n].timer.time_ns - 1) + ops[n].timer.tag, key);
+		}
+	}
+	assert_int_equal(n, 0);
+}
+
+static void cancel__when_due_or_outside_apply__is_refused(void **state)
+{
+	(void)state;
+	all.limits.timers = 1;
+	assert_int_equal(cn_sessions_wake_at(&all, 7, 1), CS_OK);
+	all.applying = &(struct coronet_write){.time_ns = 6};
+	assert_int_equal(cn_sessions_cancel_timer(&all, 7, 1), CS_OK);
+	assert_int_equal(cn_sessions_wake_at(&all, 7, 1), CS_OK);
+	all.applying = &(struct coronet_write){.time_ns = 7};
+	assert_int_equal(cn_sessions_cancel_timer(&all, 7, 1), CS_ERR_TIMEOUT);
+	all.applying = NULL;
+	assert_int_equal(cn_sessions_cancel_timer(&all, 7, 1), CS_ERR_BAD_OPERATION);
+	assert_int_equal(cn_sessions_next_timer(&all), 7);
+}
+
 static void apply__too_many_void_ranges__forgets_the_oldest(void **state)
 {
 	(void)state;
@@ -140,6 +183,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		PLAY(fire__behind_earlier_timers__takes_out_just_its_own),
 		PLAY(fire__before_its_time__is_void),
+		PLAY(cancel__among_equal_and_growing_timers__takes_out_just_one),
+		PLAY(cancel__when_due_or_outside_apply__is_refused),
 		PLAY(apply__too_many_void_ranges__forgets_the_oldest),
 		PLAY(reply__beyond_the_total__ends_the_session_with_most),
 		PLAY(load__any_byte_flipped_or_missing__fails),

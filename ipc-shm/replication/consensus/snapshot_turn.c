@@ -17,16 +17,6 @@ static bool is_newer(const struct cn_durable_report *a, uint64_t index, uint32_t
 	return a->snapshot.index != index ? a->snapshot.index > index : a->id > id;
 }
 
-/** A peer's snapshot ahead of the own state means that this replica is catching up. */
-static bool follows(const struct cn_durable *d, const struct cn_durable_report *r)
-{
-	return r->snapshot.round_len != 0 &&
-	       is_newer(r, d->log.snapshot.point.index, d->log.state.replica) &&
-	       r->snapshot.index <= d->apply.point.index &&
-	       cn_durable_is_voter(cn_durable_known_voters(d), r->id) &&
-	       cn_durable_same_group(r->commit.group, d->log.state.group);
-}
-
 uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d)
 {
 	if (d->config.own_state || d->log.phase != CN_LOG_OPEN) {
@@ -34,6 +24,19 @@ uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d)
 	}
 	return CN_MAX(
 		d->host.limits.log_min, CN_MIN(d->log.snapshot_len, cn_durable_room_round_len(d)));
+}
+
+/**
+ * A peer's snapshot ahead of the own state means that this replica is catching up. A peer with a
+ * far shorter round, as on a small disk, must not force its pace on the others.
+ */
+static bool follows(const struct cn_durable *d, const struct cn_durable_report *r)
+{
+	return r->snapshot.round_len > cn_durable_snapshot_round_len(d) / 2 &&
+	       is_newer(r, d->log.snapshot.point.index, d->log.state.replica) &&
+	       r->snapshot.index <= d->apply.point.index &&
+	       cn_durable_is_voter(cn_durable_known_voters(d), r->id) &&
+	       cn_durable_same_group(r->commit.group, d->log.state.group);
 }
 
 /** @return how many of the followers come before this one, with itself */

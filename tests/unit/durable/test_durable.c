@@ -225,7 +225,12 @@ static void recover_with_state_ahead(uint64_t n_lost)
 	struct cn_store_found found;
 	uint64_t index;
 
-	begin(3);
+	cn_bed_open(3); /* with the usual `log_min`, no snapshot covers the writes */
+	start(a);
+	start(b);
+	start(c);
+	cn_bed_run(CN_SEC(1));
+	write_some(a, 10, 8);
 	index = cn_bed_status(a).base.index;
 	a->config.own_state = true;
 	a->config.state_index = index;

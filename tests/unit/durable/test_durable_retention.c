@@ -102,6 +102,18 @@ static void begin_with_large_state(void)
 	assert_true(a->d->log.snapshot_len > STATE_LEN);
 }
 
+/** B and C have small snapshots, and so take many. */
+static void short_rounds_of_peers_force_no_snapshots(void **state)
+{
+	uint32_t n_before;
+
+	(void)state;
+	begin_with_large_state();
+	n_before = a->n_snapshots;
+	write_some(a, STATE_LEN / 7000 / 2, 7000);
+	assert_int_equal(a->n_snapshots, n_before);
+}
+
 /** The disk holds two snapshots, but not beside a log that is as long as one. */
 static void a_small_disk_gets_its_snapshot_early(void **state)
 {
@@ -746,6 +758,7 @@ int main(int argc, char **argv)
 		TEST(a_received_snapshot_outdates_positions),
 		TEST(a_new_voter_counts_at_the_next_trim),
 		TEST(a_small_disk_gets_its_snapshot_early),
+		TEST(short_rounds_of_peers_force_no_snapshots),
 		TEST(the_log_for_a_peer_leaves_room),
 		TEST(a_held_log_is_shortened_before_it_is_released),
 		TEST(a_held_log_gives_way_to_a_snapshot),

@@ -190,16 +190,15 @@ static void subscribe_crowd(void)
 	cn_bed_serve(2 * MOMENT);
 }
 
-/** Unasked, each would probe eight times a second. */
+/** Unasked, each would probe eight times a second. The cost of their PONGs allows four. */
 static void quiet_crowd_probes_seldom(void **state)
 {
 	(void)state;
 	subscribe_crowd();
-	bed.ports[0].send_cost = CN_US(100);
 	cn_bed_serve(CN_SEC(3));
 	bed.ports[0].n_sends = 0;
 	cn_bed_serve(CN_SEC(2));
-	assert_in_range(bed.ports[0].n_sends, CROWD, 2 * 3 * CROWD);
+	assert_in_range(bed.ports[0].n_sends, CROWD, 2 * 5 * CROWD);
 	assert_int_equal(of(x)->n_connections, 1);
 }
 

@@ -73,7 +73,7 @@ enum cn_service_state {
 	CN_SERVICE_BEGUN = 2
 };
 
-/** Pending timers of a group. It decides outcomes, so it is part of the stored format. */
+/** The limit on a group's pending timers, for those who read reports. */
 #define CN_SERVICE_TIMERS_MAX (1u << 20)
 
 struct cn_service_report {

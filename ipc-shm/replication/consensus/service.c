@@ -9,6 +9,8 @@
 
 #include "ipc-shm/replication/consensus/parts.h"
 
+_Static_assert(CN_SESSIONS_TIMERS == CN_SERVICE_TIMERS_MAX, "`diagnose` knows the limit");
+
 /* The beginning. */
 
 bool cn_durable_service_is_due(const struct cn_durable *d)

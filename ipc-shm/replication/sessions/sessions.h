@@ -8,7 +8,6 @@
 #ifndef CN_SESSIONS_H
 #define CN_SESSIONS_H
 
-#include "ipc-shm/proto/replica_report.h"
 #include "ipc-shm/replication/disk_log/request.h"
 #include "ipc-shm/replication/sessions/buffer.h"
 #include "ipc-shm/replication/sessions/op.h"
@@ -25,8 +24,9 @@ struct cn_sessions_limits {
 	size_t unread, all_unread; /**< replies of one session, and of all [bytes] */
 };
 
+#define CN_SESSIONS_TIMERS (1u << 20)
 #define CN_SESSIONS_LIMITS \
-	((struct cn_sessions_limits){16384, CN_SERVICE_TIMERS_MAX, 65536, 16u << 20, 256u << 20})
+	((struct cn_sessions_limits){16384, CN_SESSIONS_TIMERS, 65536, 16u << 20, 256u << 20})
 
 /** What has become of an entry. All but the first are void. */
 enum cn_sessions_outcome {

@@ -2,14 +2,13 @@
 /* The places of pending timers, by time and tag; see timer_index.h. */
 #include "ipc-shm/replication/sessions/timer_index.h"
 
-#include <stdlib.h>
-#include <xxhash.h>
+#include "rings/base/hash.h"
 
 #define CAP_MIN 4u
 
 static uint32_t head_of(const struct cn_timer_index *index, struct cn_service_timer timer)
 {
-	return index->cap + (uint32_t)(XXH3_64bits(&timer, sizeof timer) % index->cap);
+	return index->cap + (uint32_t)(cn_hash(CN_HASH_INIT, &timer, sizeof timer) % index->cap);
 }
 
 static void insert(struct cn_timer_index *index, size_t place, struct cn_timer_link between)
@@ -23,8 +22,11 @@ bool cn_timer_index_build(
 {
 	const size_t cap = CAP_MIN + 2 * n;
 
-	index->links = cap <= UINT32_MAX / 2 ? calloc(2 * cap, sizeof *index->links) : NULL;
+	index->links = cap <= UINT32_MAX / 2
+			       ? cn_buffer_reserve(&index->memory, 2 * cap * sizeof *index->links)
+			       : NULL;
 	if (index->links == NULL) {
+		cn_timer_index_drop(index);
 		return false;
 	}
 	index->cap = (uint32_t)cap;
@@ -39,7 +41,7 @@ bool cn_timer_index_build(
 
 void cn_timer_index_drop(struct cn_timer_index *index)
 {
-	free(index->links);
+	cn_buffer_free(&index->memory);
 	*index = (struct cn_timer_index){0};
 }
 

@@ -7,6 +7,7 @@
 #ifndef CN_TIMER_INDEX_H
 #define CN_TIMER_INDEX_H
 
+#include "ipc-shm/replication/sessions/buffer.h"
 #include "rings/base/bits.h"
 
 #include <stdbool.h>
@@ -24,6 +25,7 @@ struct cn_timer_index {
 		uint32_t next, previous;
 	} * links;
 	uint32_t cap; /**< places */
+	struct cn_buffer memory;
 };
 
 /** Indexes heap[n], with room to grow. @return false: no memory. @role owner */

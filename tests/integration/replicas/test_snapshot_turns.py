@@ -46,7 +46,8 @@ def longest_wait_ms(g: Chain) -> int:
 
 
 def turns(args: argparse.Namespace) -> str:
-    with Chain(args, hosts=3, rate=0, client={"size": REQUEST_BYTES, "pause_ms": 15, "follow": None},
+    client = {"size": REQUEST_BYTES, "pause_ms": 15, "follow": None}
+    with Chain(args, hosts=3, rate=0, client=client,
                options={"snapshot_ms": 300, "no_sync": 1}) as g:
         g.start()
         g.whole()

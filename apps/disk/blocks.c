@@ -22,19 +22,31 @@ static bool has_entry(const void *data, uint64_t block, uint64_t entry)
 	return cn_table_hash(data, block) == (entry & ~(uint64_t)CN_BLOCK_SAVED);
 }
 
+static bool is_in_volume(uint64_t entry)
+{
+	return (entry & (CN_BLOCK_DATA | CN_BLOCK_SAVED)) == CN_BLOCK_DATA ||
+	       entry == CN_BLOCK_UNHASHED;
+}
+
+/** What the caller has just tried without the lock. */
+enum attempt {
+	NOT_READ,
+	WAS_READ,   /**< which counts if the block is still unhashed, and so unchanged */
+	UNREADABLE, /**< the medium has failed, which may have taken seconds */
+};
+
 /**
  * Reads one block under the lock, so that no change can look like damage. The page cache fails for
  * the sound neighbours of a bad sector too, so the medium has the last word.
- *
- * @param is_unreadable the medium has just failed, which may have taken seconds
  */
-static bool load_block(struct cn_reading *how, uint8_t *buf, uint64_t block, bool is_unreadable)
+static bool load_block(struct cn_reading *how, uint8_t *buf, uint64_t block, enum attempt attempt)
 {
 	uint64_t entry = cn_table_get(block);
 
 	how->is_beyond_repair = cn_freeze_overlay(how->view, &entry, block, 1);
 	if (entry == CN_BLOCK_UNHASHED) {
-		return cn_journal_read(buf, block, how->source);
+		return attempt == WAS_READ ||
+		       (attempt == NOT_READ && cn_journal_read(buf, block, how->source));
 	}
 	if (!(entry & CN_BLOCK_DATA)) {
 		memset(buf, 0, CN_BLOCK_LEN);
@@ -43,7 +55,7 @@ static bool load_block(struct cn_reading *how, uint8_t *buf, uint64_t block, boo
 	if (entry & CN_BLOCK_SAVED) {
 		return cn_freeze_read(how->view, buf, block) && has_entry(buf, block, entry);
 	}
-	if (is_unreadable && cn_journal_find(block) == NULL) {
+	if (attempt == UNREADABLE && cn_journal_find(block) == NULL) {
 		return false;
 	}
 	return (how->source == CN_FROM_CACHE && cn_journal_read(buf, block, CN_FROM_CACHE) &&
@@ -55,7 +67,7 @@ static bool load_block(struct cn_reading *how, uint8_t *buf, uint64_t block, boo
 static size_t read_run(
 	struct cn_reading *how, uint8_t *buf, uint64_t first, size_t n, const uint64_t *entries)
 {
-	const bool has_data = (entries[0] & (CN_BLOCK_DATA | CN_BLOCK_SAVED)) == CN_BLOCK_DATA;
+	const bool has_data = is_in_volume(entries[0]);
 	const bool is_read = !has_data || cn_volume_read(buf, first, n, how->source);
 
 	for (size_t i = 0; i < n; i++, buf += CN_BLOCK_LEN) {
@@ -67,7 +79,10 @@ static size_t read_run(
 			memset(buf, 0, CN_BLOCK_LEN);
 		} else if (!has_data || !is_readable || !has_entry(buf, first + i, entries[i])) {
 			pthread_mutex_lock(&cn_table_lock);
-			is_sound = load_block(how, buf, first + i, !is_readable);
+			is_sound = load_block(how, buf, first + i,
+				!has_data     ? NOT_READ
+				: is_readable ? WAS_READ
+					      : UNREADABLE);
 			pthread_mutex_unlock(&cn_table_lock);
 		}
 		if (!is_sound) {
@@ -90,8 +105,7 @@ static size_t read_blocks(struct cn_reading *how, uint8_t *buf, uint64_t first, 
 	(void)cn_freeze_overlay(how->view, entries, first, n);
 	pthread_mutex_unlock(&cn_table_lock);
 	for (size_t end = 0; done == end && done < n;) {
-		while (end < n &&
-			!((entries[end] ^ entries[done]) & (CN_BLOCK_DATA | CN_BLOCK_SAVED))) {
+		while (end < n && is_in_volume(entries[end]) == is_in_volume(entries[done])) {
 			end++;
 		}
 		done += read_run(
@@ -156,7 +170,7 @@ static void change_part(uint64_t offset, size_t len, const uint8_t *data)
 		return;
 	}
 	cn_freeze_save(block, block + 1);
-	if (!is_all && !load_block(&(struct cn_reading){0}, bytes, block, false)) {
+	if (!is_all && !load_block(&(struct cn_reading){0}, bytes, block, NOT_READ)) {
 		/* A hash of the result would vouch for the damage. */
 		cn_journal_drop(block, block + 1);
 		cn_table_set(block, block + 1, CN_BLOCK_UNKNOWN);

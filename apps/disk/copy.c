@@ -13,6 +13,8 @@
 #define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
 /** What one call of digest() reads, while requests wait [bytes]. */
 #define PART_LEN (1u << 20)
+/** What one page of the table covers [bytes]. */
+#define PAGE_SPAN ((uint64_t)CN_TABLE_ENTRIES * CN_BLOCK_LEN)
 
 struct cn_copy cn_copy;
 
@@ -178,6 +180,15 @@ static long snapshot_read(void *context, void *buf)
 	if (chunk.offset == snapshot.end) {
 		return 0;
 	}
+	/* Unhashed blocks may all be zeros. A search through them would hold up the requests. */
+	end = cn_disk_min(snapshot.end, (chunk.offset / PAGE_SPAN + 1) * PAGE_SPAN);
+	(void)cn_migration_hash(chunk.offset / CN_BLOCK_LEN, cn_blocks_up_to(end + CHUNK_DATA_MAX));
+	if ((snapshot.offset = cn_blocks_next_data(NULL, chunk.offset, end)) == end) {
+		chunk.len = end - chunk.offset;
+		chunk.data = NULL;
+		return (long)cn_record_encode(&chunk, buf);
+	}
+	chunk.offset = snapshot.offset;
 	end = end_of_chunk(chunk.offset);
 	chunk.len = cn_blocks_read(&(struct cn_reading){0}, data, end - chunk.offset, chunk.offset);
 	if (chunk.len == 0) {

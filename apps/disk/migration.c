@@ -67,12 +67,15 @@ enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end)
 		pthread_mutex_unlock(&cn_table_lock);
 		read_entries(block, n, found, "this node serves meanwhile");
 		pthread_mutex_lock(&cn_table_lock);
-		result = CN_MIGRATION_DONE;
 		for (size_t i = 0; i < n; i++, block++) {
 			if (cn_table_load() >= 75) {
 				result = CN_MIGRATION_POSTPONED;
-			} else if (cn_table_get(block) == CN_BLOCK_UNHASHED) {
+				break;
+			}
+			if (cn_table_get(block) == CN_BLOCK_UNHASHED &&
+				found[i] != CN_BLOCK_UNKNOWN) {
 				cn_table_set(block, block + 1, found[i]);
+				result = CN_MIGRATION_DONE;
 			}
 		}
 	}
@@ -105,31 +108,58 @@ static void adopt_blocks(uint64_t block, size_t n, bool keeps_trims)
 }
 
 /**
- * Marks each page of the table whose blocks have data, so that no page is needed yet. The
- * checkpoint bars the volume's own release, so a lack of room must show before it.
+ * Marks each page of the table whose blocks have data, and takes its room before the clients can.
+ * The checkpoint bars the volume's own release, so a lack of room must show before it.
  */
 static void begin_migration(const struct cn_checkpoint *checkpoint)
 {
 	const uint64_t end = cn_volume_n_blocks();
-	uint64_t needed = 0;
+	uint64_t n_pages = 0;
+	bool has_room = true;
 
 	for (uint64_t block = 0; (block = cn_volume_next_data(block)) < end;) {
 		const uint64_t first = block - block % CN_TABLE_ENTRIES;
+		const uint64_t last = cn_disk_max(cn_volume_next_hole(block) - 1, block);
 
-		block = cn_disk_min(first + CN_TABLE_ENTRIES, end);
-		cn_table_set(first, block, CN_BLOCK_UNHASHED);
-		needed += 2 * (uint64_t)(CN_BLOCK_LEN + CN_BLOCK_LEN / CN_TABLE_ENTRIES);
+		block = cn_disk_min(last - last % CN_TABLE_ENTRIES + CN_TABLE_ENTRIES, end);
+		n_pages += (last - first) / CN_TABLE_ENTRIES + 1;
+		if ((has_room = has_room && cn_table_reserve(first, last))) {
+			cn_table_set(first, block, CN_BLOCK_UNHASHED);
+		}
 		if (cn_table_load() >= 100) {
 			store_table(NULL);
 		}
 	}
-	if (needed > cn_volume_free_space()) {
+	if (!has_room) {
+		cn_table_begin(0);
 		cn_disk_exit(CN_EXIT_FAILED,
 			"the volume's table of blocks needs %" PRIu64
 			" MiB there; free that much, or start the previous release again",
-			(needed >> 20) + 1);
+			((n_pages + n_pages / CN_TABLE_ENTRIES) * 2 * CN_BLOCK_LEN >> 20) + 1);
 	}
 	store_table(checkpoint);
+}
+
+/** No hash would show which of the unhashed blocks are old, so only the peers can tell them. */
+static void repair_outdated(const struct cn_checkpoint *checkpoint)
+{
+	const uint64_t end = cn_volume_n_blocks();
+
+	nbdkit_error("%s: the volume lacks its last write, and is repaired from the log, then from "
+		     "other nodes; check the medium, unless it was put back from a copy",
+		cn_settings.dir);
+	for (uint64_t block = 0, next; (block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end;
+		block = next) {
+		next = cn_table_run_end(block);
+		if (cn_table_get(block) == CN_BLOCK_UNHASHED) {
+			cn_table_set(block, next, CN_BLOCK_UNKNOWN);
+		}
+		if (cn_table_load() >= 100) {
+			store_table(checkpoint);
+		}
+	}
+	store_table(checkpoint);
+	cn_own_log_repair();
 }
 
 /**
@@ -187,7 +217,9 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		begin_migration(&found->checkpoint);
 	} else {
 		cn_journal_recover();
-		cn_own_log_repair(found);
 		cn_blocks_suspect = cn_blocks_last_written = found->last_written;
+		if (cn_own_log_proves_write_lost(found)) {
+			repair_outdated(&found->checkpoint);
+		}
 	}
 }

@@ -17,7 +17,13 @@ enum cn_migration_result {
 /** Reads all of an adopted volume's data. @param found of cn_volume_open() @role owner */
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found);
 
-/** Hashes the unhashed blocks of a short range. Takes the lock, but not to read. @role any */
+/**
+ * Hashes the unhashed blocks of a short range. Takes the lock, but not to read. An unreadable block
+ * stays unhashed, since the failure may pass, and the other nodes may have it too.
+ *
+ * @return what it has done
+ * @role any
+ */
 enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end);
 
 #endif

@@ -104,24 +104,23 @@ static void write_again(void *context, const struct coronet_write *write)
 	}
 }
 
-void cn_own_log_repair(const struct cn_index *found)
+bool cn_own_log_proves_write_lost(const struct cn_index *found)
 {
 	uint64_t suspects[CN_N_WITNESSES];
 	uint8_t bytes[CN_BLOCK_LEN];
 
 	if (found->last_written >= cn_volume_n_blocks() ||
 		has_its_hash(found->last_written, bytes)) {
-		return;
+		return false;
 	}
 	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
 		suspects[i] = found->last_written;
 	}
-	if (read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
-		has_suspect(suspects)) {
-		nbdkit_error(
-			"%s: the volume lacks its last write, and is repaired from the log, then "
-			"from other nodes; check the medium, unless it was put back from a copy",
-			cn_settings.dir);
-		(void)read_own_log(0, write_again, NULL);
-	}
+	return read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
+	       has_suspect(suspects);
+}
+
+void cn_own_log_repair(void)
+{
+	(void)read_own_log(0, write_again, NULL); /* the peers repair the rest */
 }

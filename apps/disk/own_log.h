@@ -16,12 +16,15 @@
  */
 bool cn_own_log_proves_outdated(const struct cn_index *found);
 
+/** @return true if a volume with a table lacks the checkpoint's last write likewise @role owner */
+bool cn_own_log_proves_write_lost(const struct cn_index *found);
+
 /**
- * If the volume lacks the checkpoint's last write, this writes all of the log's records again to
- * the blocks that lack their hashes. The other nodes' volumes may be old copies too.
+ * Writes all of the log's records again to the blocks that lack their hashes. The other nodes'
+ * volumes may be old copies too.
  *
  * @role owner
  */
-void cn_own_log_repair(const struct cn_index *found);
+void cn_own_log_repair(void);
 
 #endif

@@ -209,8 +209,8 @@ static void answer_question(struct repair_head *head)
 }
 
 /**
- * Takes a peer's entry for an unknown block, and a majority's for any. Tables differ only where a
- * volume was damaged before it had one.
+ * Takes a peer's entry for an unknown block or one that could not be hashed, and a majority's for
+ * any. Tables differ only where a volume was damaged before it had one.
  */
 static void learn_entries(struct repair_round *r, const uint64_t *entries)
 {
@@ -225,7 +225,7 @@ static void learn_entries(struct repair_round *r, const uint64_t *entries)
 		}
 		r->rival[i] = r->n_rivals[i] == 0 ? entries[i] : r->rival[i];
 		r->n_rivals[i] += r->rival[i] == entries[i];
-		if (own == CN_BLOCK_UNKNOWN ||
+		if ((own & CN_BLOCK_UNKNOWN) ||
 			(r->rival[i] == entries[i] && 2u * r->n_rivals[i] > repair.n_voters)) {
 			cn_journal_drop(block, block + 1);
 			cn_table_set(block, block + 1, entries[i] ?: CN_BLOCK_UNFREED);

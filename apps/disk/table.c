@@ -64,14 +64,19 @@ static size_t idx_in_page(unsigned level, uint64_t block)
 }
 
 /** A page precedes those below it, so the file's length follows the disk's. */
-static uint64_t place_of_page(const struct page *page, uint64_t entry)
+static uint64_t place_at(unsigned page_level, uint64_t block, uint64_t entry)
 {
-	uint64_t n_before = N_LEVELS - page->level;
+	uint64_t n_before = N_LEVELS - page_level;
 
 	for (unsigned level = 1; level <= N_LEVELS; level++) {
-		n_before += page->block / span_of(level);
+		n_before += block / span_of(level);
 	}
 	return (1 + 2 * n_before + ((entry & SECOND_PLACE) != 0)) * CN_BLOCK_LEN;
+}
+
+static uint64_t place_of_page(const struct page *page, uint64_t entry)
+{
+	return place_at(page->level, page->block, entry);
 }
 
 static size_t bucket_of(unsigned level, uint64_t block)
@@ -214,6 +219,14 @@ void cn_table_set(uint64_t block, uint64_t end, uint64_t entry)
 		*above = entry;
 		block += span_of(level);
 	}
+}
+
+bool cn_table_reserve(uint64_t first, uint64_t last)
+{
+	const uint64_t from = place_at(1, first, 0);
+
+	return posix_fallocate(table_fd, (off_t)from,
+		       (off_t)(place_at(1, last, SECOND_PLACE) + CN_BLOCK_LEN - from)) == 0;
 }
 
 unsigned cn_table_load(void)

@@ -63,6 +63,9 @@ uint64_t cn_table_skip(uint64_t block, uint64_t end, unsigned flags);
  */
 void cn_table_set(uint64_t block, uint64_t end, uint64_t entry);
 
+/** Takes the file's room for these blocks' pages. @return false if there is none @role owner */
+bool cn_table_reserve(uint64_t first, uint64_t last);
+
 /** @return changed pages, in percent of the number that needs a checkpoint at once @role any */
 unsigned cn_table_load(void);
 

@@ -89,19 +89,13 @@ def a_migrating_node_is_a_voter(disk, args):
         return [int(mib) for mib in re.findall(r"at MiB (\d+) of", disk.errors(1))]
 
     with Volumes(disk) as volumes:
-        model = Model(disk, args.build)
-        start_old(disk, args)
-        for at in range(0, disk.size, SIZE):
-            volumes.write(3, at, SIZE)
-        volumes.stop(1)
-        model.set("read_mb_per_s", 1, [1])
-        upgrade(disk, 1)
+        model = slowly_upgraded(disk, args, volumes, 1)
         disk.kill_servers(2)
         volumes.write(3, disk.size - 1000, 500)
         connect(disk, 1).expect(disk.size - 8192, volumes.content[-8192:])
         expect(places() == [0], f"it has served only at MiB {places()}")
-        vsrun.wait_for(lambda: disk.file(1, "table").stat().st_blocks * 512 > 20 * 4096, 60,
-                       "nothing is hashed")
+        vsrun.wait_for(lambda: len(disk.file(1, "table").read_bytes().replace(b"\0", b"")) > 16384,
+                       60, "nothing is hashed")
         volumes.await_checkpoints(1)
         disk.kill_servers(1)
         model.set("read_mb_per_s", None)
@@ -111,6 +105,72 @@ def a_migrating_node_is_a_voter(disk, args):
         vsrun.wait_for(lambda: len(places()) > n_before, 60, "the migration does not go on")
         expect(places()[n_before] > 0, "it has begun again")
         volumes.expect_repairs()
+
+
+def slowly_upgraded(disk, args, volumes, *nodes):
+    """The nodes' migrations would take a minute. Returns the model of their media."""
+    model = Model(disk, args.build)
+    start_old(disk, args)
+    for at in range(0, disk.size, SIZE):
+        volumes.write(3, at, SIZE)
+    volumes.stop(*nodes)
+    model.set("read_mb_per_s", 1, nodes)
+    upgrade(disk, *nodes)
+    return model
+
+
+def a_passing_read_error_loses_nothing(disk, args):
+    """The same sector fails on all nodes while they hash it."""
+    with Volumes(disk) as volumes:
+        model = slowly_upgraded(disk, args, volumes, *NODES)
+        model.set("bad_sector", disk.size - 512)
+        model.set("read_mb_per_s", None)
+        vsrun.wait_for(lambda: all("cannot read" in disk.errors(node) for node in NODES), 60,
+                       "the migration does not get there")
+        volumes.await_checkpoints(*NODES)
+        model.set("bad_sector", None)
+        volumes.verify()
+
+
+def a_volume_is_put_back_during_its_migration(disk, args):
+    with Volumes(disk) as volumes:
+        model = slowly_upgraded(disk, args, volumes, 1)
+        volumes.write(3, 0, 4096)
+        volumes.await_checkpoints(1)
+        disk.kill_servers(1)
+        volumes.put_back({1: b"o" * disk.size})
+        model.set("read_mb_per_s", None)
+        upgrade(disk, 2)
+        disk.start(1)
+        volumes.verify()
+
+
+def a_migration_takes_its_room_first(disk, args):
+    """Or the clients could fill the file system before the table has grown."""
+    with Volumes(disk) as volumes:
+        slowly_upgraded(disk, args, volumes, 1)
+        taken = disk.file(1, "table").stat().st_blocks * 512
+        expect(taken >= disk.size // 256, f"the table has only {taken} bytes")
+
+
+def a_migrating_node_sends_no_zeros(disk, args):
+    """Each 2 MiB have one block. Node 3 runs 0.9.0, and has no room for them all."""
+    model = Model(disk, args.build)
+    start_old(disk, args)
+    volumes = Volumes(disk)
+    volumes.trim_logs()
+    client = connect(disk, 3)
+    for at in range(2 * MIB, disk.size, 2 * MIB):
+        client.write(at + MIB, b"x" * 4096)
+    volumes.await_checkpoints(*NODES)
+    disk.kill_servers(*NODES)
+    model.set("read_mb_per_s", 40, (1, 2))
+    disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=150M", "none", disk.dir(3)])
+    upgrade(disk, 1, 2)
+    disk.start(3)
+    reader = connect(disk, 3, b"readonly")
+    reader.expect(0, volumes.content[:MIB])
+    reader.expect(disk.size - 2 * MIB, bytes(MIB) + b"x" * 4096 + bytes(4096))
 
 
 def the_majority_corrects_earlier_damage(disk, args):
@@ -258,7 +318,10 @@ def main():
         the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
         a_new_disk_beside_an_unfenced_node,
         an_unfenced_disk_is_upgraded)] + [
-        part(a_migrating_node_is_a_voter, 8 * SIZE, (), totem=TOTEM)])
+        part(function, 8 * SIZE, (), totem=TOTEM) for function in (
+            a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,
+            a_volume_is_put_back_during_its_migration, a_migration_takes_its_room_first)] + [
+        part(a_migrating_node_sends_no_zeros, 64 * SIZE, (), totem=TOTEM)])
 
 
 if __name__ == "__main__":

@@ -196,7 +196,8 @@ class Service(Coronet):
 
     def client(self, port: int = PORT, **options: object) -> Console:
         addresses = ",".join(f"{self.cluster.nodes[host].addr}:{port}" for host in HOSTS)
-        return self.spawn(CLIENT, **{"program": "writes-client", "addresses": addresses, **options})
+        defaults: dict[str, object] = {"program": "writes-client", "addresses": addresses}
+        return self.spawn(CLIENT, **(defaults | options))
 
     def connect(self, port: int = PORT, **options: object) -> None:
         self.replace_client(self.client(port, **options))

@@ -155,7 +155,11 @@ def a_migration_takes_its_room_first(disk, args):
 
 def a_migrating_node_sends_no_zeros(disk, args):
     """Each 2 MiB have one block. Node 3 runs 0.9.0, and has no room for them all."""
-    model = Model(disk, args.build)
+    def is_filled():
+        fs = os.statvfs(disk.file(3, ""))
+        expect(fs.f_bavail > fs.f_blocks // 5, "the snapshot fills the file system")
+        return disk.file(3, "volume").stat().st_blocks * 512 >= disk.size // 512
+
     start_old(disk, args)
     volumes = Volumes(disk)
     volumes.trim_logs()
@@ -164,10 +168,10 @@ def a_migrating_node_sends_no_zeros(disk, args):
         client.write(at + MIB, b"x" * 4096)
     volumes.await_checkpoints(*NODES)
     disk.kill_servers(*NODES)
-    model.set("read_mb_per_s", 40, (1, 2))
     disk.cluster.run(3, ["mount", "-t", "tmpfs", "-o", "size=150M", "none", disk.dir(3)])
     upgrade(disk, 1, 2)
     disk.start(3)
+    vsrun.wait_for(is_filled, 120, "node 3 is not filled")
     reader = connect(disk, 3, b"readonly")
     reader.expect(0, volumes.content[:MIB])
     reader.expect(disk.size - 2 * MIB, bytes(MIB) + b"x" * 4096 + bytes(4096))
@@ -321,7 +325,7 @@ def main():
         part(function, 8 * SIZE, (), totem=TOTEM) for function in (
             a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,
             a_volume_is_put_back_during_its_migration, a_migration_takes_its_room_first)] + [
-        part(a_migrating_node_sends_no_zeros, 64 * SIZE, (), totem=TOTEM)])
+        part(a_migrating_node_sends_no_zeros, 512 * SIZE, (), totem=TOTEM)])
 
 
 if __name__ == "__main__":

@@ -12,11 +12,11 @@ from ._blocking import Client, Request
 from ._errors import (AccessDenied, Closed, Error, HistoryChanged, InvalidArgument, Overflow,
                       ProtocolError, QueryRefused, QueryTimeout, SessionEnded, SessionInUse,
                       Timeout, Trimmed, Unavailable)
-from ._values import NEW, OLDEST, Cause, Kind, Reply, Status, Write
+from ._values import NEW, OLDEST, Cause, Kind, Reply, Result, Status, Write
 
 __all__ = [
     "AsyncClient", "AsyncRequest", "Client", "Request",
-    "NEW", "OLDEST", "Cause", "Kind", "Reply", "Status", "Write",
+    "NEW", "OLDEST", "Cause", "Kind", "Reply", "Result", "Status", "Write",
     "AccessDenied", "Closed", "Error", "HistoryChanged", "InvalidArgument", "Overflow",
     "ProtocolError", "QueryRefused", "QueryTimeout", "SessionEnded", "SessionInUse", "Timeout",
     "Trimmed", "Unavailable",

@@ -15,7 +15,7 @@ from ._core import BaseClient, Call, Core
 from ._errors import Closed, Error
 from ._handle import Handle, Settings
 from ._threads import in_thread
-from ._values import OLDEST, Reply, Status, Write
+from ._values import OLDEST, Reply, Result, Status, Write
 
 T = TypeVar("T")
 
@@ -170,8 +170,12 @@ class AsyncClient(BaseClient):
 
     async def query(self, data: bytes = b"") -> bytes:
         """The service's answer, without a write. It is never stale."""
-        request = await self._send(Call(is_query=True), data)
-        return await request.result()
+        return (await self.query_with_index(data))[0]
+
+    async def query_with_index(self, data: bytes = b"") -> tuple[bytes, int]:
+        """The answer, and the index up to which it has the writes. Subscribe from the next."""
+        request = await self._send(call := Call(is_query=True), data)
+        return await request.result(), call.at_index
 
     async def receive(self) -> Reply:
         """The next reply that is not the result of a request."""
@@ -186,25 +190,35 @@ class AsyncClient(BaseClient):
                 with core.handling(reply):
                     yield reply
 
-    async def follow(self, start: int = OLDEST, *,
-                     after: str | None = None) -> AsyncGenerator[Write, None]:
+    def follow(self, start: int = OLDEST, *,
+               after: str | None = None) -> AsyncGenerator[Write, None]:
         """The log's writes from an index on, or behind an earlier Write.position; live, until
         close()."""
+        return self._stream(lambda handle: handle.follow(start, after))
+
+    def subscribe(self, start: int = OLDEST, *,
+                  after: str | None = None) -> AsyncGenerator[Result, None]:
+        """As follow(), for what the service publishes: each result once, in order. Raises Trimmed
+        if no replica has the next one any more."""
+        return self._stream(lambda handle: handle.subscribe(start, after))
+
+    async def _stream(self, begin: Callable[[Handle], Callable[[], list[T]]]
+                      ) -> AsyncGenerator[T, None]:
         if self._disconnecting:
             raise Closed("the client is closed")
         n_closes = self._n_closes
         if not (handle := await self._connect(self._follower_settings)):
             return
         try:
-            handle.follow(start, after)
+            poll = begin(handle)
             while self._n_closes == n_closes:
-                writes = handle.poll_log()
-                for write in writes:
-                    yield write
+                items = poll()
+                for item in items:
+                    yield item
                     if self._n_closes != n_closes:
                         return
                 # A long log must not keep the loop from the sessions.
-                await (asyncio.sleep(0) if writes else self._wait_readable(handle.fd))
+                await (asyncio.sleep(0) if items else self._wait_readable(handle.fd))
         finally:
             handle.hang_up()
 

@@ -15,7 +15,7 @@ from ._errors import Closed, Error, Timeout
 from ._handle import Handle
 from ._poller import Poller
 from ._threads import Latch
-from ._values import OLDEST, Reply, Status, Write
+from ._values import OLDEST, Reply, Result, Status, Write
 
 T = TypeVar("T")
 
@@ -124,9 +124,14 @@ class Client(BaseClient):
 
     def query(self, data: bytes = b"", timeout: float | None = None) -> bytes:
         """The service's answer, without a write. It is never stale."""
+        return self.query_with_index(data, timeout)[0]
+
+    def query_with_index(self, data: bytes = b"",
+                         timeout: float | None = None) -> tuple[bytes, int]:
+        """The answer, and the index up to which it has the writes. Subscribe from the next."""
         deadline = Deadline(timeout)
         with self._sending(Call(is_query=True), data, deadline) as call:
-            return self._result(call, deadline)
+            return self._result(call, deadline), call.at_index
 
     def receive(self, timeout: float | None = None) -> Reply:
         """The next reply that is not the result of a request."""
@@ -144,20 +149,30 @@ class Client(BaseClient):
                after: str | None = None) -> Generator[Write, None, None]:
         """The log's writes from an index on, or behind an earlier Write.position; live, until
         close(). `timeout` limits the wait for each."""
+        return self._stream(lambda handle: handle.follow(start, after), timeout)
+
+    def subscribe(self, start: int = OLDEST, timeout: float | None = None, *,
+                  after: str | None = None) -> Generator[Result, None, None]:
+        """As follow(), for what the service publishes: each result once, in order. Raises Trimmed
+        if no replica has the next one any more."""
+        return self._stream(lambda handle: handle.subscribe(start, after), timeout)
+
+    def _stream(self, begin: Callable[[Handle], Callable[[], list[T]]],
+                timeout: float | None) -> Generator[T, None, None]:
         with self._changed:
             if not (closed := self._poller.latch):
                 raise Closed("the client is closed")
         if not (handle := self._connect_follower(closed)):
             return
         try:
-            handle.follow(start, after)
+            poll = begin(handle)
             deadline = Deadline(timeout)
             while not closed.is_set:
-                if not (writes := handle.poll_log()):
+                if not (items := poll()):
                     closed.wait(handle.fd, timeout=deadline.left(handle))
                     continue
-                for write in writes:
-                    yield write
+                for item in items:
+                    yield item
                     if closed.is_set:
                         return
                 deadline = Deadline(timeout)

@@ -44,7 +44,7 @@ class BaseClient(ABC):
         addresses: "HOST:PORT" of the replicas, as a list or separated by commas or white space
         key_file: a copy of the replicas' key; or `cleartext`, if they set that
         name: of the session, so that a later client can take it over with `resume`
-        read_only: no session; the client only queries and follows
+        read_only: no session; the client only queries, follows and subscribes
         session_timeout: the session expires after so much silence
         failover: a replica that does not answer for so long is left
         connect_timeout: the longest wait for a replica when connecting and closing
@@ -56,7 +56,7 @@ class BaseClient(ABC):
             addresses if isinstance(addresses, str) else "\n".join(addresses),
             _absolute(key_file), name, cleartext, read_only, resume, session_timeout, failover,
             connect_timeout, group, *map(_absolute, (cert_file, private_key_file, ca_file)))
-        # A follower has a connection of its own, which is polled only at its consumer's pace.
+        # A follower or subscriber has a connection of its own, polled at its consumer's pace.
         self._follower_settings = replace(self._settings, read_only=True, name=None, resume=False)
         self._max_unread = max_unread
         self._setup()
@@ -81,6 +81,11 @@ class Call:
     done: Done | None = None
     is_abandoned: bool = False
     has_waited: bool = False  # to be sent
+
+    @property
+    def at_index(self) -> int:
+        """The answer to a query has all writes up to this one."""
+        return self.done.at_index if self.done else 0
 
 
 class Core:

@@ -41,7 +41,7 @@ class QueryTimeout(QueryRefused, TimeoutError):
 
 
 class Trimmed(Error):
-    """The log no longer has the writes to follow."""
+    """No replica has the next write to follow, or a subscriber's next result, any more."""
 
 
 class HistoryChanged(Error):

@@ -5,13 +5,14 @@ from __future__ import annotations
 
 import os
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple, TypeVar
 
 from . import _errors as errors
 from ._library import ffi, load
 from ._threads import blocking
-from ._values import OLDEST, Cause, Kind, Reply, Status, Write
+from ._values import OLDEST, Cause, Kind, Reply, Result, Status, Write
 
+T = TypeVar("T")
 BATCH = 256
 ERRORS: dict[str, type[errors.Error]] = {
     "CS_ERR_ACCESS": errors.AccessDenied,
@@ -54,6 +55,7 @@ class Done(NamedTuple):
     number: int
     answer: bytes = b""
     failure: errors.QueryRefused | None = None
+    at_index: int = 0  # of an answer
 
 
 def _error(code: int, sentence: str) -> errors.Error:
@@ -156,17 +158,30 @@ class Handle:
         self._check(code)
         return int(number[0])
 
-    def follow(self, start: int, after: str | None) -> None:
-        """Has poll_log() give the writes from this index on, or else behind this position."""
+    def _begin_stream(self, start: int, after: str | None, from_index: Any, behind: Any,
+                      item: str) -> None:
         if after is None:
-            self._check(self._lib.coronet_follow(self._client, start))
+            self._check(from_index(self._client, start))
             return
         if start != OLDEST:
-            raise errors.InvalidArgument("follow() takes either `start` or `after`")
-        code = self._lib.coronet_follow_after(self._client, _string("after", after))
+            raise errors.InvalidArgument("give either `start` or `after`")
+        code = behind(self._client, _string("after", after))
         if code == self._lib.CS_ERR_INVALID_PARAM:
-            raise errors.InvalidArgument(f"{after!r} is no Write.position")
+            raise errors.InvalidArgument(f"{after!r} is no {item}.position")
         self._check(code)
+
+    def follow(self, start: int, after: str | None) -> Callable[[], list[Write]]:
+        """Returns the poll for the writes from this index on, or else behind this position."""
+        lib = self._lib
+        self._begin_stream(start, after, lib.coronet_follow, lib.coronet_follow_after, "Write")
+        return lambda: self._poll_stream(self._write_of)
+
+    def subscribe(self, start: int, after: str | None) -> Callable[[], list[Result]]:
+        """The same for the results."""
+        lib = self._lib
+        self._begin_stream(start, after, lib.coronet_subscribe, lib.coronet_subscribe_after,
+                           "Result")
+        return lambda: self._poll_stream(self._result_of)
 
     def keep(self, serial: int) -> None:
         """The replies from this one on do not count as read; 0: all that were polled do."""
@@ -177,11 +192,15 @@ class Handle:
         self._check(self._lib.coronet_client_poll(self._client, 0, self._events, BATCH, n))
         return self._events[0:n[0]]
 
-    def poll_log(self) -> list[Write]:
-        """The next writes, for a handle that only follows. If there are none, wait for `fd`."""
+    def _poll_stream(self, convert: Callable[[Any, Any], T]) -> list[T]:
+        """The next writes or results. If there are none, wait for `fd`."""
         self.check_process()
-        text = ffi.new("char[]", self._lib.CORONET_POSITION_MAX)
-        return [self._write_of(event, text) for event in self._poll()]
+        text = ffi.new("char[]", self._lib.CORONET_RESULT_POSITION_MAX)
+        return [convert(event, text) for event in self._poll()]
+
+    def _result_of(self, event: Any, text: Any) -> Result:
+        self._check(self._lib.coronet_result_position(ffi.addressof(event), text))
+        return Result(event.index, event.number, _bytes(event), ffi.string(text).decode())
 
     def _write_of(self, event: Any, text: Any) -> Write:
         self._check(self._lib.coronet_client_position(ffi.addressof(event), text))
@@ -190,7 +209,7 @@ class Handle:
                      Cause(w.cause) if w.cause else None, ffi.string(text).decode(), w.version)
 
     def poll(self) -> list[Reply | Done]:
-        """The next events, for a handle that does not follow. If there are none, wait for `fd`."""
+        """The next events, for a handle without a stream. If there are none, wait for `fd`."""
         return [self._convert(event) for event in self._poll()]
 
     def _convert(self, event: Any) -> Reply | Done:
@@ -199,7 +218,7 @@ class Handle:
         if event.type == self._lib.CORONET_CLIENT_DONE:
             return Done(False, event.number)
         if event.result == self._lib.CS_OK:
-            return Done(True, event.number, _bytes(event))
+            return Done(True, event.number, _bytes(event), at_index=event.index)
         if event.result == self._lib.CS_ERR_TIMEOUT:
             return Done(True, event.number, failure=errors.QueryTimeout(
                 "the replicas fall silent over this query; make query() faster, or raise "

@@ -23,7 +23,7 @@ enum coronet_client_event_type {
     CORONET_CLIENT_REPLY = 1, CORONET_CLIENT_DONE = 2, CORONET_CLIENT_ANSWER = 3,
     CORONET_CLIENT_WRITE = 4, CORONET_CLIENT_RESULT = 5
 };
-enum { CORONET_REQUEST_MAX = 131072, CORONET_POSITION_MAX = 40 };
+enum { CORONET_REQUEST_MAX = 131072, CORONET_POSITION_MAX = 40, CORONET_RESULT_POSITION_MAX = 64 };
 
 typedef struct coronet_client *coronet_client_t;
 struct coronet_member {
@@ -65,6 +65,9 @@ cs_error_t coronet_query(coronet_client_t, const void *, size_t, uint64_t *);
 cs_error_t coronet_follow(coronet_client_t, uint64_t);
 cs_error_t coronet_follow_after(coronet_client_t, const char *);
 cs_error_t coronet_client_position(const struct coronet_client_event *, char *);
+cs_error_t coronet_subscribe(coronet_client_t, uint64_t);
+cs_error_t coronet_subscribe_after(coronet_client_t, const char *);
+cs_error_t coronet_result_position(const struct coronet_client_event *, char *);
 cs_error_t coronet_client_poll(coronet_client_t, int, struct coronet_client_event *, size_t,
     size_t *);
 cs_error_t coronet_client_keep(coronet_client_t, uint64_t);

@@ -6,8 +6,8 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass, field
 
-OLDEST = 0  # follow from the oldest write that the log still has
-NEW = 2**64 - 1  # follow all that is committed after the follower has connected
+OLDEST = 0  # follow or subscribe from the oldest that a replica still has
+NEW = 2**64 - 1  # all that is committed after the follower or subscriber has connected
 
 
 class Kind(enum.Enum):
@@ -53,6 +53,17 @@ class Write:
     # Names this write in this history. Store it, and go on with follow(after=position).
     position: str = field(default="", compare=False)
     version: int = 0  # of the service's logic, by whose rules the write was applied
+
+
+@dataclass(frozen=True)
+class Result:
+    """What the service has sent with coronet_replica_publish()."""
+
+    index: int  # of the write that caused it
+    number: int  # 1 for that write's first result, and so on
+    data: bytes
+    # Names this result in this history. Store it, and go on with subscribe(after=position).
+    position: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True)

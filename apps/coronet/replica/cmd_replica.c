@@ -55,6 +55,7 @@ static const struct verb {
 	{"recover", cn_replica_cmd_recover, "ioy", "DIRECTORY", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", "FILE", NOTHING},
 	{"mirror", cn_replica_cmd_mirror, "1CPTacgkt", "SERVICE", DIRECTORY},
+	{"results", cn_replica_cmd_results, "ACPTcfgkt", "SERVICE", NOTHING},
 	{"sessions", cn_replica_cmd_sessions, "jt", "GROUP", NOTHING},
 	{"end-session", cn_replica_cmd_end_session, "t", "GROUP", SESSION},
 };
@@ -219,9 +220,10 @@ static int run(const struct verb *verb, int argc, char **argv)
 		return CN_CMD_USAGE;
 	}
 	if ((args.key_file != NULL) + (args.cert_file != NULL) + args.cleartext !=
-		(args.follow || verb->run == cn_replica_cmd_mirror)) {
-		(void)cn_replica_cmd_fail("mirror and dump --follow, and only they, need either "
-					  "--key or --cleartext, or else --cert");
+		(args.follow || verb->run == cn_replica_cmd_mirror ||
+			verb->run == cn_replica_cmd_results)) {
+		(void)cn_replica_cmd_fail("mirror, results and dump --follow, and only they, need "
+					  "either --key or --cleartext, or else --cert");
 		return CN_CMD_USAGE;
 	}
 	args.target = argv[optind];

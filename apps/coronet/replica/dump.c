@@ -6,19 +6,14 @@
 #include "ipc-shm/lib/coronet/service/position.h"
 
 #include <inttypes.h>
-#include <openssl/evp.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 static void print_data(const struct coronet_write *write)
 {
-	static unsigned char base64[(CN_ENTRY_DATA_MAX + 2) / 3 * 4 + 1];
-
-	(void)EVP_EncodeBlock(base64, write->data, (int)write->len);
-	(void)printf(", \"node\": %" PRIu32 ", \"pid\": %" PRIu32
-		     ", \"length\": %zu, \"data\": \"%s\"",
-		write->sender.node, write->sender.pid, write->len, (const char *)base64);
+	(void)printf(", \"node\": %" PRIu32 ", \"pid\": %" PRIu32, write->sender.node,
+		write->sender.pid);
+	cn_replica_cmd_print_data(write->data, write->len);
 }
 
 static void print_write(const struct coronet_write *write)
@@ -204,12 +199,14 @@ static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *
 		       : CN_CMD_OK;
 }
 
+static void print_followed(const struct coronet_client_event *event)
+{
+	print_entry(cn_service_entry_of(event->write), CN_FATE_APPLIED, event->write->version);
+}
+
 static int follow(const struct cn_replica_args *args)
 {
-	struct coronet_client_event events[CN_REPLICA_CMD_EVENTS];
 	struct cn_replica_remote remote;
-	cs_error_t err;
-	size_t n;
 
 	if (args->since_ns != 0) {
 		(void)cn_replica_cmd_fail("--follow takes --from, not --since");
@@ -218,33 +215,10 @@ static int follow(const struct cn_replica_args *args)
 	if (cn_replica_cmd_connect(args, &remote) != CS_OK) {
 		return CN_CMD_FAILED;
 	}
-	err = args->after != NULL ? coronet_follow_after(remote.client, args->after)
-				  : coronet_follow(remote.client, args->from);
-	while (err == CS_OK && fflush(stdout) == 0 && ferror(stdout) == 0) {
-		cn_replica_cmd_report_outage(&remote);
-		err = coronet_client_poll(remote.client, 100, events, CN_ARRAY_LEN(events), &n);
-		for (size_t i = 0; err == CS_OK && i < n; i++) {
-			print_entry(cn_service_entry_of(events[i].write), CN_FATE_APPLIED,
-				events[i].write->version);
-		}
-	}
-	if (err != CS_OK) {
-		(void)cn_replica_cmd_fail("%s", coronet_client_explain(remote.client));
-	}
-	cn_replica_cmd_disconnect(&remote);
-	return CN_CMD_FAILED; /* main() reports a failure of the output */
-}
-
-/** The shell makes the file of `dump >FILE` readable by all, and the log holds every request. */
-static void make_output_private(void)
-{
-	struct stat st;
-
-	/* A file with contents is somebody's log. A file system without modes refuses. */
-	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == 0 &&
-		st.st_uid == geteuid()) {
-		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
-	}
+	/* The position has been checked, and the poll tells any other failure. */
+	(void)(args->after != NULL ? coronet_follow_after(remote.client, args->after)
+				   : coronet_follow(remote.client, args->from));
+	return cn_replica_cmd_print_stream(&remote, print_followed);
 }
 
 int cn_replica_cmd_dump(const struct cn_replica_args *args)
@@ -260,7 +234,7 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args)
 					  "1042-9f86d081884c7d65, and neither --from nor --since");
 		return CN_CMD_USAGE;
 	}
-	make_output_private();
+	cn_replica_cmd_make_output_private();
 	if (args->follow) {
 		return follow(args);
 	}

@@ -6,7 +6,7 @@ coronet_replica_lib = static_library('coronet_replica',
   'check.c', 'cmd_replica.c', 'convert.c', 'create.c', 'directory.c', 'dump.c', 'keygen.c',
   'member.c', 'mirror.c', 'mirror_keep.c', 'mirror_store.c', 'mirror_view.c', 'output.c',
   'piped_keys.c', 'recover.c', 'remote.c', 'resize.c', 'sessions.c', 'inquiry.c',
-  'hand_over.c', 'snapshot.c', 'trust.c', 'upgrade.c',
+  'hand_over.c', 'snapshot.c', 'trust.c', 'upgrade.c', 'results.c',
   objects: libcoronet.extract_objects(group_core, 'group_daemon.c', 'replica_create.c',
     'replica_reader.c', service_client_io),
   dependencies: coronet_replica_deps)

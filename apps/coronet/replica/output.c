@@ -6,9 +6,11 @@
 #include "rings/base/printable.h"
 
 #include <inttypes.h>
+#include <openssl/evp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static cn_ns progress_due;
@@ -76,4 +78,23 @@ const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VO
 			i == 0 ? "" : ", ", voters->ids[i]);
 	}
 	return ret;
+}
+
+void cn_replica_cmd_print_data(const void *data, size_t len)
+{
+	static unsigned char base64[(CN_ENTRY_DATA_MAX + 2) / 3 * 4 + 1];
+
+	(void)EVP_EncodeBlock(base64, data, (int)len);
+	(void)printf(", \"length\": %zu, \"data\": \"%s\"", len, (const char *)base64);
+}
+
+void cn_replica_cmd_make_output_private(void)
+{
+	struct stat st;
+
+	/* A file with contents is somebody's log. A file system without modes refuses. */
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == 0 &&
+		st.st_uid == geteuid()) {
+		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
+	}
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* `coronet replica` as a read-only client of a service. */
+#include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 /** The replicas may be at another site, and no caller waits for a failover. */
 #define FAILOVER_MS 2000u
@@ -48,6 +50,27 @@ void cn_replica_cmd_report_outage(struct cn_replica_remote *remote)
 		remote->is_out = false;
 		(void)cn_replica_cmd_fail("Replica %" PRIu32 " serves now.", c->welcome.replica);
 	}
+}
+
+int cn_replica_cmd_print_stream(
+	struct cn_replica_remote *remote, void (*print)(const struct coronet_client_event *event))
+{
+	struct coronet_client_event events[CN_REPLICA_CMD_EVENTS];
+	cs_error_t err = CS_OK;
+	size_t n;
+
+	while (err == CS_OK && fflush(stdout) == 0 && ferror(stdout) == 0) {
+		cn_replica_cmd_report_outage(remote);
+		err = coronet_client_poll(remote->client, 100, events, CN_ARRAY_LEN(events), &n);
+		for (size_t i = 0; err == CS_OK && i < n; i++) {
+			print(&events[i]);
+		}
+	}
+	if (err != CS_OK) {
+		(void)cn_replica_cmd_fail("%s", coronet_client_explain(remote->client));
+	}
+	cn_replica_cmd_disconnect(remote);
+	return CN_CMD_FAILED; /* main() reports a failure of the output */
 }
 
 void cn_replica_cmd_disconnect(struct cn_replica_remote *remote)

@@ -67,6 +67,9 @@ int cn_replica_cmd_convert(const struct cn_replica_args *args);
 /** `coronet replica dump`. @return see above @role any */
 int cn_replica_cmd_dump(const struct cn_replica_args *args);
 
+/** `coronet replica results`. @return see above @role any */
+int cn_replica_cmd_results(const struct cn_replica_args *args);
+
 /** `coronet replica recover`. @return see above @role any */
 int cn_replica_cmd_recover(const struct cn_replica_args *args);
 
@@ -118,6 +121,10 @@ CN_MUST_CHECK bool cn_replica_cmd_keep_pipes(struct cn_replica_args *args);
 /** After a poll: says once that all replicas have failed, and once that one is back. @role any */
 void cn_replica_cmd_report_outage(struct cn_replica_remote *remote);
 
+/** Prints events until a failure, and then disconnects. @return CN_CMD_FAILED @role any */
+int cn_replica_cmd_print_stream(
+	struct cn_replica_remote *remote, void (*print)(const struct coronet_client_event *event));
+
 /** Frees the client, if there is one. @role any */
 void cn_replica_cmd_disconnect(struct cn_replica_remote *remote);
 
@@ -150,6 +157,13 @@ const char *cn_replica_cmd_time(uint64_t time_ns, char ret[CN_TIME_TEXT_MAX]);
 
 /** @return ret, with the ids separated by commas @role any */
 const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VOTERS_TEXT_MAX]);
+
+/** Goes on with a JSON line: the members `length` and `data`, in base64. @role any */
+void cn_replica_cmd_print_data(const void *data, size_t len);
+
+/** The shell makes the file of `dump >FILE` readable by all, but it holds private data. @role any
+ */
+void cn_replica_cmd_make_output_private(void);
 
 /* directory.c */
 

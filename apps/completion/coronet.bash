@@ -69,7 +69,7 @@ _coronet() {
 	replica) options='--after --assume-synced --ca --cert --cleartext --follow --from --group
 		--id --json --key --once --own-state --private-key --since --timeout --yes'
 		verbs='add check convert create dump end-session hand-over keygen mirror recover remove
-		retire sessions snapshot trust upgrade verify' ;;
+		results retire sessions snapshot trust upgrade verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;

@@ -8,6 +8,7 @@
  *
  * Requests: buy|sell PRICE QUANTITY [LIFETIME_MS], cancel PRICE ID
  * Replies:  accepted|filled|cancelled|expired ID QUANTITY@PRICE, rejected: WHY
+ * Results:  trade QUANTITY@PRICE, for all subscribers
  * Query:    book [LOWEST HIGHEST]
  *
  * A session's orders end with it. The console (console.h) takes the same lines, without lifetimes.
@@ -84,6 +85,14 @@ static void report(const struct resting *r, const char *event, uint64_t quantity
 	}
 }
 
+static void publish_trade(uint64_t quantity, uint32_t price)
+{
+	char text[80];
+
+	(void)snprintf(text, sizeof text, "trade %" PRIu64 "@%" PRIu32, quantity, price);
+	(void)coronet_replica_publish(group, text, strlen(text)); /* fails without --listen */
+}
+
 /** Takes up to `most` off a resting order, and tells its owner. Returns how much it took. */
 static uint64_t take(size_t i, uint64_t most, const char *event)
 {
@@ -114,6 +123,7 @@ static uint64_t match(struct resting r)
 		}
 		uint64_t traded = take(position(best, 0), r.order.quantity, "filled");
 		report(&r, "filled", traded, best);
+		publish_trade(traded, best);
 		r.order.quantity -= traded;
 		book.volume += traded;
 	}

@@ -7,6 +7,7 @@ and so leaves an empty book to the next.
 """
 
 import asyncio
+import base64
 import concurrent.futures
 import contextlib
 import ctypes
@@ -15,6 +16,7 @@ import gc
 import itertools
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -143,6 +145,65 @@ def failover(books):
         expect_equal("the book", resting(client.query(b"book")), [first, *ids])
         expect_equal("the log", [write.index for write in itertools.islice(log, MANY)], ids)
         expect(client.status().connections > 1, "no failover")
+
+
+def trade(client, quantity):
+    """Two trades in one write. Returns its index, and the results."""
+    for price in 100, 101:
+        client.call(b"sell %d %d" % (price, quantity))
+    index = order_id(client.call(b"buy 101 %d" % (2 * quantity)))
+    return [coronet.Result(index, n, b"trade %d@%d" % (quantity, 99 + n)) for n in (1, 2)]
+
+
+def results(books):
+    """Python, the manual's program and the command get each trade once, while replicas die."""
+    def start(*words, **env):
+        process = stack.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE, text=True,
+                                                       env={**os.environ, **env}))
+        stack.callback(process.kill)
+        return process
+
+    kind = netns.Coronet.of_build(books.build)
+    page = pathlib.Path(harness.ROOT, "docs", "service.md").read_text("utf-8")
+    command = [f"{books.build}/apps/coronet/coronet", "replica", "results", "--key",
+               books.keys["read"], ",".join(books.addresses)]
+    with books.client() as client, contextlib.ExitStack() as stack:
+        trade(client, 1)
+        answer, index = client.query_with_index(b"book 0 0")
+        stream, printer = client.subscribe(index + 1), start(*command, f"--from={index + 1}")
+        manual = start(sys.executable, "-c", page.split("```python\n")[1].split("```")[0],
+                       command[-1], books.keys["read"], LD_LIBRARY_PATH=kind.libdir,
+                       PYTHONPATH=f"{harness.ROOT}/python", PYTHONDONTWRITEBYTECODE="1",
+                       **kind.load_env())
+        volume = int(answer.split(b"=")[1])
+        expect_equal("the first line", manual.stdout.readline(), f"volume {volume}\n")
+        for node in NODES:
+            for wanted in trade(client, node):
+                found, volume = next(stream), volume + node
+                expect_equal("the result", found, wanted)
+                expect_equal("the line", json.loads(printer.stdout.readline()), {
+                    "index": found.index, "number": found.number, "length": len(found.data),
+                    "data": base64.b64encode(found.data).decode(), "position": found.position})
+                expect_equal("the manual's line", manual.stdout.readline(),
+                             f"{found.data.decode()} volume {volume}\n")
+            books.kill(node)
+            books.start()
+        wanted = trade(client, 7)[0]
+        expect_equal("behind a position", next(client.subscribe(after=found.position)), wanted)
+        printer = start(*command, f"--after={found.position}")
+        expect_equal("the command's", json.loads(printer.stdout.readline())["index"], wanted.index)
+        with raises(coronet.InvalidArgument, "no Result.position"):
+            next(client.subscribe(after=found.position.replace(".", "")))
+        refusal = subprocess.run([*command, "--after=1"], capture_output=True, check=False)
+        expect(refusal.returncode != 0 and b"a line's position" in refusal.stderr, refusal.stderr)
+
+
+async def async_results(books):
+    async with books.client(coronet.AsyncClient) as client:
+        stream = client.subscribe((await client.query_with_index(b"book"))[1] + 1)
+        with books.client() as trader:
+            wanted = trade(trader, 3)
+        expect_equal("the results", [await anext(stream) for _ in wanted], wanted)
 
 
 def threads(books):
@@ -390,9 +451,9 @@ def main():
     # By their sonames, the package then gets the build's libraries.
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")
-    parts = (trading, failover, threads, interruptions, resuming, unread_at_crash, slow_reader,
-             errors, async_failover, async_cancellation, async_queue, expiry, snapshot,
-             leftovers)
+    parts = (trading, failover, results, threads, interruptions, resuming, unread_at_crash,
+             slow_reader, errors, async_failover, async_results, async_cancellation, async_queue,
+             expiry, snapshot, leftovers)
     with netns.Cluster(dict.fromkeys(NODES, kind)) as cluster:
         books = Books(args.build, cluster)
         run_parts([("declarations", python_declarations.check),

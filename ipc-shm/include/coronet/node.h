@@ -99,7 +99,7 @@ cs_error_t coronet_node_poll(struct coronet_node *node);
 /**
  * Gives a descriptor for poll(2) or epoll. After coronet_node_poll() it becomes readable when the
  * node has to be polled again, for a packet or for a timer, so the sleep needs no timeout. The
- * coronet_fd() of a group includes it; of many groups, that of the ten with the latest empty polls.
+ * coronet_fd() of a group includes it; of many groups, that of the 50 with the latest empty polls.
  * With several groups, the last poll before a sleep must be coronet_node_poll(), or an empty one of
  * a group whose descriptor you have asked for.
  *

@@ -10,8 +10,8 @@
 #include <pthread.h>
 #include <sys/epoll.h>
 
-/** Linux allows so many paths through five sets, which is the deepest nesting. */
-#define WATCHERS_MAX 10u
+/** Linux allows so many paths where the application has the descriptors in an epoll set. */
+#define WATCHERS_MAX 50u
 
 /** A lock is needed since the groups of a closed node may be left by another thread. */
 static struct all_groups {

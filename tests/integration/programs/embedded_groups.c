@@ -62,6 +62,19 @@ static void sleep_on_one(unsigned i)
 	REQUIRE(poll(&p, 1, PATIENCE_MS) == 1);
 }
 
+/** Among 50 groups, any descriptor stands for the node. */
+static void sleep_behind_others(void)
+{
+	struct pollfd p = {.fd = fds[0], .events = POLLIN};
+
+	do {
+		for (unsigned i = 0; i < 50; i++) {
+			drain(i);
+		}
+	} while (poll(&p, 1, 0) != 0);
+	REQUIRE(poll(&p, 1, PATIENCE_MS) == 1);
+}
+
 static void join_all(struct coronet_node *node, int set)
 {
 	for (unsigned i = 0; i < GROUPS; i++) {
@@ -98,6 +111,7 @@ int main(int argc, char **argv)
 		serve(set);
 	}
 	sleep_on_one(GROUPS / 2);
+	sleep_behind_others();
 	/* The groups that were polled last leave, and the others take the node over unasked. */
 	for (unsigned i = 0; i < GROUPS; i++) {
 		drain(i);

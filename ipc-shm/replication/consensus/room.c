@@ -161,11 +161,13 @@ bool cn_durable_room_is_short(const struct cn_durable *d)
 /*
  * A byte of log counts two and a half times in `is_near` above. The files' present length jumps by
  * segments, so this takes the most that they have beside the snapshot and its log: the three
- * segments of used_len(), the retention, a segment at each end, and one that awaits its trim.
+ * segments of used_len(), the retention as far as they reach it, a segment at each end, and one
+ * that awaits its trim.
  */
 uint64_t cn_durable_room_round_len(const struct cn_durable *d)
 {
-	const uint64_t beside = d->host.limits.log_min / 4 * 6 + d->config.retention;
+	const uint64_t beside =
+		d->host.limits.log_min / 4 * 6 + CN_MIN(d->config.retention, d->log.disk_len);
 
 	return left_of(left_of(d->room.capacity, beside), 2 * d->log.snapshot_len) / 5 * 2;
 }

@@ -93,9 +93,9 @@ static void a_new_voter_counts_at_the_next_trim(void **state)
 
 #define STATE_LEN 400000u
 
-static void begin_with_large_state(void)
+static void begin_with_large_state(uint32_t n_replicas)
 {
-	begin(3);
+	begin(n_replicas);
 	a->chunk_len = 1000;
 	a->n_copies = STATE_LEN / a->chunk_len;
 	write_some(a, 20, 7000);
@@ -108,7 +108,7 @@ static void short_rounds_of_peers_force_no_snapshots(void **state)
 	uint32_t n_before;
 
 	(void)state;
-	begin_with_large_state();
+	begin_with_large_state(3);
 	n_before = a->n_snapshots;
 	write_some(a, STATE_LEN / 7000 / 2, 7000);
 	assert_int_equal(a->n_snapshots, n_before);
@@ -118,7 +118,7 @@ static void short_rounds_of_peers_force_no_snapshots(void **state)
 static void a_small_disk_gets_its_snapshot_early(void **state)
 {
 	(void)state;
-	begin_with_large_state();
+	begin_with_large_state(1); /* which takes no turns */
 	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN - STATE_LEN / 8);
 	cn_bed_run(CN_SEC(2));
 	write_some(a, 300, 7000);
@@ -130,7 +130,7 @@ static void a_small_disk_gets_its_snapshot_early(void **state)
 static void the_log_for_a_peer_leaves_room(void **state)
 {
 	(void)state;
-	begin_with_large_state();
+	begin_with_large_state(3);
 	assert_true(cn_durable_hold_limit(a->d) > STATE_LEN);
 	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN);
 	cn_bed_run(CN_SEC(2));
@@ -140,7 +140,7 @@ static void the_log_for_a_peer_leaves_room(void **state)
 /** A follower of A holds a log that is as long as the state, and that a snapshot has replaced. */
 static void begin_with_held_log(void)
 {
-	begin_with_large_state();
+	begin_with_large_state(3);
 	cn_durable_export_hold(a->d, a->d->log.snapshot.point.index);
 	for (const uint64_t n = a->n_snapshots; a->n_snapshots == n;) {
 		write_some(a, 1, 7000);
@@ -183,7 +183,7 @@ static void a_log_that_waits_for_a_snapshot_is_not_full(void **state)
 	bool has_waited = false;
 
 	(void)state;
-	begin_with_large_state();
+	begin_with_large_state(3);
 	/* As in the product, the log has four segments at least, and an append fits into one. */
 	a->d->host.limits.log_min = 4 * bed.segment_len;
 	a->d->host.limits.batch = bed.segment_len / 4;
@@ -717,7 +717,7 @@ static void spare_segments_give_way_to_a_snapshot(void **state)
 	uint32_t n_snapshots;
 
 	(void)state;
-	begin_with_large_state();
+	begin_with_large_state(3);
 	for (n_snapshots = a->n_snapshots; a->n_snapshots == n_snapshots;) {
 		write_some(a, 1, 7000);
 	}

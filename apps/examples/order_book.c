@@ -342,7 +342,8 @@ int main(int argc, char **argv)
 		.snapshot_end = snapshot_end,
 		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
-		.digest = digest};
+		.digest = digest,
+		.publishes = true};
 
 	if (argc < 2 || !console_options(argv[1], argv + 2, &config)) {
 		(void)fputs("usage: order_book REPLICAS [OPTION...]\n" CONSOLE_ALL_OPTIONS, stderr);

@@ -96,10 +96,10 @@ def results(args):
         return f"{count} results"
 
 
-def cancels_beside_the_release(args: argparse.Namespace) -> str:
-    """Two replicas cancel every timer. The release's keeps them, so they fire at all three."""
+def timers_beside_the_release(args: argparse.Namespace) -> str:
+    """Today's replicas log an operation before a timer, which the release's must pass over."""
     with Chain(args, kind=args.new.kind()) as group:
-        group.start(1, 2, retract=1)
+        group.start(1, 2)
         group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
         group.cluster.nodes[3].kind = args.old.kind()
         group.start(3)
@@ -188,7 +188,7 @@ def beside_certificates(args):
 
 def main():
     args = release.arguments(__doc__)
-    parts = [upgrade, results, cancels_beside_the_release, python, old_followers, old_replicas,
+    parts = [upgrade, results, timers_beside_the_release, python, old_followers, old_replicas,
              *[beside_certificates] * args.full]
     release.parts(args, [(part.__name__, part) for part in parts])
 

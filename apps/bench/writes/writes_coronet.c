@@ -164,6 +164,7 @@ void contender_open(void)
 		fan_out = strcmp(writes_option("fan_out", ""), "results") == 0 ? AS_RESULTS
 									       : AS_REPLIES;
 	}
+	config.publishes = fan_out == AS_RESULTS;
 	state_len = strtoull(writes_option("state", "8"), NULL, 10);
 	apply_us = (useconds_t)strtoul(writes_option("apply_us", "0"), NULL, 10);
 	if (config.replicas == 1) {

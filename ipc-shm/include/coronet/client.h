@@ -178,7 +178,7 @@ cs_error_t coronet_client_position(const struct coronet_client_event *event, cha
  * Has the polls give the results of coronet_replica_publish(), each once and in order, through any
  * failover. Never waits. If no replica has the next result any more, the poll gives
  * CS_ERR_NO_SECTIONS. Then connect again, query the state, and subscribe from the answer's `index`
- * plus 1. A subscriber passes over replicas whose library has no results.
+ * plus 1. A subscriber passes over replicas without `publishes`.
  *
  * @param from the index of a write, CORONET_FOLLOW_OLDEST or CORONET_FOLLOW_NEW
  * @return CS_OK; CS_ERR_EXIST: it follows or subscribes already

@@ -138,7 +138,7 @@ cs_error_t coronet_replica_reply(
  *
  * @param len [bytes] 0 to CORONET_REQUEST_MAX
  * @return the same at every replica: CS_OK; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not within
- *   apply(), or no `service`
+ *   apply(), or no `service` or `publishes`
  */
 cs_error_t coronet_replica_publish(coronet_group_t group, const void *data, size_t len);
 
@@ -164,9 +164,8 @@ cs_error_t coronet_replica_identity(coronet_group_t group, uint64_t session, cha
 cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint64_t tag);
 
 /**
- * Within apply(): cancels one pending timer that was set with this `time_ns` and `tag`. A timer
- * that any replica has kept fires at all. So a program that begins to cancel must go on ignoring
- * outdated timers and the result, or else give its rules a new version.
+ * Within apply(): cancels one pending timer that was set with this `time_ns` and `tag`. That
+ * changes the replicated state, so a running program that begins to cancel needs a new version.
  *
  * @return the same at every replica: CS_OK: it never fires; CS_ERR_TIMEOUT: `time_ns` is not after
  *   the write's, so such a timer has fired or is about to; CS_ERR_NOT_EXIST: there is none;

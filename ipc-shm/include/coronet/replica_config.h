@@ -205,6 +205,11 @@ struct coronet_replica_config {
 	 * a local time. They are then not compared, so changed rules go unnoticed until a check.
 	 */
 	bool no_reply_comparison;
+	/**
+	 * apply() calls coronet_replica_publish(). Subscribers pass over a replica without this, as
+	 * it would tell them that its writes had no results.
+	 */
+	bool publishes;
 };
 
 #ifdef __cplusplus

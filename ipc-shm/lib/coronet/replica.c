@@ -309,7 +309,11 @@ CN_PUBLIC cs_error_t coronet_replica_publish(coronet_group_t group, const void *
 	struct cn_sessions *all;
 	const cs_error_t err =
 		data != NULL || len == 0 ? find_sessions(group, &all) : CS_ERR_INVALID_PARAM;
+	struct cn_replica_base *r;
 
+	if (cn_replay_sessions == NULL && find(group, &r) == CS_OK && !r->config.publishes) {
+		return CS_ERR_BAD_OPERATION;
+	}
 	return err == CS_OK ? cn_sessions_publish(all, data, len) : err;
 }
 

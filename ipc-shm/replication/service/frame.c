@@ -79,8 +79,9 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 		[CN_GOODBYE_OTHER_RESULTS] = VERDICT(CS_ERR_FAILED_OPERATION,
 			"the replica has not published the subscriber's last result: the group has "
 			"another history, or its program has changed without a version"),
-		[CN_GOODBYE_NO_RESULTS] = VERDICT(CS_ERR_VERSION,
-			"the replica's library is too old for subscribers; upgrade it"),
+		[CN_GOODBYE_NO_RESULTS] =
+			VERDICT(CS_ERR_VERSION, "the replica has no results; upgrade it, and set "
+						"`publishes` in its program"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];

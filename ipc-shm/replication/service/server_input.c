@@ -30,7 +30,9 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 	const struct cn_service_hello *hello = (const void *)(f + 1);
 	struct cn_server *s = c->server;
 	const struct cn_store_state *identity = s->standing.identity;
-	struct cn_service_welcome welcome = {.version = CN_SERVICE_VERSION_RESULTS,
+	struct cn_service_welcome welcome = {.version = s->host.limits.results != 0
+								? CN_SERVICE_VERSION_RESULTS
+								: CN_SERVICE_VERSION,
 		.replica = identity->replica,
 		.group = {identity->group[0], identity->group[1]},
 		.founders = identity->founders};
@@ -205,7 +207,8 @@ static enum handling on_subscribe(struct cn_service_connection *c, const struct 
 	const uint64_t *next = (const void *)(f + 1);
 	struct cn_server *s = c->server;
 
-	if (c->subscription.phase != CN_SUBSCRIPTION_OFF || *next < f->index) {
+	if (s->host.limits.results == 0 || c->subscription.phase != CN_SUBSCRIPTION_OFF ||
+		*next < f->index) {
 		return refuse(c, CN_GOODBYE_MALFORMED);
 	}
 	c->subscription = (struct cn_service_subscription){.phase = CN_SUBSCRIPTION_CONFIRMING,

@@ -7,6 +7,9 @@
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
+/** Beyond one for each subscriber, so that a turn also ends while the clock stands still. */
+#define MORE_BATCHES 64u
+
 bool cn_server_keep_result(void *env, const void *data, size_t len)
 {
 	struct cn_server *s = env;
@@ -133,8 +136,9 @@ static bool is_due(struct cn_server *s)
 	return cn_server_reached(s, s->subscribers_at);
 }
 
-void cn_server_send_results(struct cn_server *s)
+void cn_server_send_results(struct cn_server *s, cn_ns other_work_since)
 {
+	cn_ns slice;
 	cn_ns began;
 	bool has_sent = false;
 
@@ -143,8 +147,11 @@ void cn_server_send_results(struct cn_server *s)
 	}
 	s->has_backlog = false;
 	began = cn_server_clock(s);
-	/* Each gets one batch at most, so that the turn also ends while the clock stands still. */
-	for (uint32_t n = s->n_subscribers; n != 0 && s->n_unvisited != 0; n--) {
+	/* They keep their quarter of the time beside a slow apply() too. */
+	slice = CN_MAX(CN_SERVER_SEND_SLICE(s->host.limits.sweep),
+		(began - cn_ns_min(began, other_work_since)) / 3);
+	for (uint32_t n = s->n_subscribers + MORE_BATCHES;
+		n != 0 && s->n_unvisited != 0 && s->n_subscribers != 0; n--) {
 		struct cn_service_connection *c = CN_CONNECTION_OF(s->subscribed.next, subscribed);
 
 		s->n_unvisited--;
@@ -155,11 +162,12 @@ void cn_server_send_results(struct cn_server *s)
 		}
 		send_batch(c);
 		has_sent = true;
-		if (cn_server_clock(s) - began >= CN_SERVER_SEND_SLICE(s->host.limits.sweep)) {
+		if (cn_server_clock(s) - began >= slice) {
 			break;
 		}
 	}
 	s->n_unvisited = CN_MIN(s->n_unvisited, s->n_subscribers);
+	s->other_work_since = cn_server_clock(s);
 	s->subscribers_at = has_sent ? cn_server_next_turn(s, began) : s->subscribers_at;
 	if (s->n_unvisited != 0 && is_due(s)) {
 		s->wake_at = s->now;

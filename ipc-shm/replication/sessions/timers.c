@@ -129,9 +129,7 @@ cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64
 	return CS_OK;
 }
 
-/*
- * The call is left out of `output`. A timer that any replica has kept fires at all of them, so a
- * program that begins to cancel the timers which it used to ignore differs in nothing.
+/* A replica that keeps the timers would differ only at their limit, so `output` shows it at once.
  */
 cs_error_t cn_sessions_cancel_timer(struct cn_sessions *all, uint64_t time_ns, uint64_t tag)
 {
@@ -151,6 +149,7 @@ cs_error_t cn_sessions_cancel_timer(struct cn_sessions *all, uint64_t time_ns, u
 	if (i >= count(all)) {
 		return CS_ERR_NOT_EXIST;
 	}
+	all->output = XXH3_64bits_withSeed(&timer, sizeof timer, ~all->output);
 	take_out(all, i);
 	return CS_OK;
 }

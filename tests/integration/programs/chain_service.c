@@ -14,7 +14,7 @@
  * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison. With
  * `result_len` a write publishes the state, padded to that length, as often as its index modulo 3.
  *
- * With `retract` it cancels each timer at once, and ignores the result. With `renew_ms` each
+ * With `renew_ms` each
  * request also sets a timer for the next multiple of that time, and cancels the one of the request
  * before, whose result enters the state. With `flood` one request sets so many timers, and the next
  * cancels them.
@@ -34,7 +34,7 @@ static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
 static uint64_t stored, apply_us, reply_len, rules, timer_ms, n_chunks, stray, result_len;
-static uint64_t retract, renew_ms, flood;
+static uint64_t renew_ms, flood;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -131,10 +131,6 @@ static void apply(void *context, const struct coronet_write *write)
 				CS_OK,
 			"a timer is refused");
 		state.n_timers++;
-		if (retract != 0) {
-			(void)coronet_replica_cancel_timer(
-				group, write->time_ns + delay, write->index);
-		}
 	}
 	if (renew_ms != 0) {
 		renew_timer(write);
@@ -280,9 +276,9 @@ int main(int argc, char **argv)
 	apply_us = number_of("apply_us");
 	reply_len = number_of("reply_len");
 	result_len = number_of("result_len");
+	config.publishes = result_len != 0;
 	rules = number_of("rules");
 	timer_ms = number_of("timer_ms");
-	retract = number_of("retract");
 	renew_ms = number_of("renew_ms");
 	flood = number_of("flood");
 	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;

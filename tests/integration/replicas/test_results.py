@@ -85,9 +85,22 @@ def too_far_behind(args: argparse.Namespace) -> str:
         return f"{results} results"
 
 
+def a_silent_program_serves_no_subscriber(args: argparse.Namespace) -> str:
+    """Replica 1 is yet to get the program that publishes, and the subscriber prefers it."""
+    with Chain(args, rate=0) as g:
+        g.start(1)
+        g.options["result_len"] = 40
+        g.start(2, 3)
+        reader = Subscriber(g, "reader", 1, 2, 3)
+        g.call(count=9)
+        vsrun.wait_for(lambda: len(reader.positions()) > 3, PATIENCE, "it gets no results")
+        return f"{len(reader.positions())} results"
+
+
 def main() -> None:
     args = vsrun.arguments(__doc__)
-    parts = [("faults", lambda a: faults(a, True)), ("too far behind", too_far_behind)]
+    parts = [("faults", lambda a: faults(a, True)), ("too far behind", too_far_behind),
+             ("a silent program", a_silent_program_serves_no_subscriber)]
     if args.full:
         parts += [("embedded", lambda a: faults(a, embedded=(1, 2))),
                   ("dpdk", lambda a: faults(a, kind=netns.CoronetDpdk.of_build(a.build))),

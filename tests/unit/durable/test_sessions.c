@@ -115,7 +115,9 @@ static void cancel__when_due_or_outside_apply__is_refused(void **state)
 	all.limits.timers = 1;
 	assert_int_equal(cn_sessions_wake_at(&all, 7, 1), CS_OK);
 	all.applying = &(struct coronet_write){.time_ns = 6};
+	all.output = 0;
 	assert_int_equal(cn_sessions_cancel_timer(&all, 7, 1), CS_OK);
+	assert_int_not_equal(all.output, 0);
 	assert_int_equal(cn_sessions_wake_at(&all, 7, 1), CS_OK);
 	all.applying = &(struct coronet_write){.time_ns = 7};
 	assert_int_equal(cn_sessions_cancel_timer(&all, 7, 1), CS_ERR_TIMEOUT);

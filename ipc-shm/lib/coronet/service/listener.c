@@ -405,7 +405,7 @@ static struct cn_server_limits own_limits(const struct coronet_replica_config *c
 	struct cn_server_limits limits = CN_SERVER_LIMITS;
 	struct rlimit files;
 
-	limits.results = config->listen != NULL ? limits.results : 0;
+	limits.results = config->listen != NULL && config->publishes ? limits.results : 0;
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
 		limits.clients = (uint32_t)CN_MIN(limits.clients, files.rlim_cur / 8 * 5);
 		limits.unwelcome = (uint32_t)CN_MIN(limits.unwelcome, files.rlim_cur / 8 + 1);

@@ -10,7 +10,7 @@ from typing import Any, Callable, NamedTuple, TypeVar
 from . import _errors as errors
 from ._library import ffi, load
 from ._threads import blocking
-from ._values import OLDEST, Cause, Kind, Reply, Result, Status, Write
+from ._values import NEW, OLDEST, Cause, Kind, Reply, Result, Status, Write
 
 T = TypeVar("T")
 BATCH = 256
@@ -160,6 +160,8 @@ class Handle:
 
     def _begin_stream(self, start: int, after: str | None, from_index: Any, behind: Any,
                       item: str) -> None:
+        if not 0 <= start <= NEW or not isinstance(after, (str, type(None))):
+            raise errors.InvalidArgument(f"`start` takes an index, and `after` a {item}.position")
         if after is None:
             self._check(from_index(self._client, start))
             return

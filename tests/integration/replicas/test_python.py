@@ -194,6 +194,9 @@ def results(books):
         expect_equal("the command's", json.loads(printer.stdout.readline())["index"], wanted.index)
         with raises(coronet.InvalidArgument, "no Result.position"):
             next(client.subscribe(after=found.position.replace(".", "")))
+        for bad in {"start": -1}, {"after": found}:
+            with raises(coronet.InvalidArgument, "takes an index"):
+                next(client.subscribe(**bad))
         refusal = subprocess.run([*command, "--after=1"], capture_output=True, check=False)
         expect(refusal.returncode != 0 and b"a line's position" in refusal.stderr, refusal.stderr)
 

@@ -11,7 +11,7 @@
 #define SEARCH_MAX 16384u
 
 _Atomic uint64_t cn_blocks_suspect = CN_NO_BLOCK;
-uint64_t cn_blocks_last_written = CN_NO_BLOCK;
+struct cn_evidence cn_blocks_evidence;
 
 /** Held from a checkpoint's seal to its end. */
 static pthread_mutex_t checkpoint_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -206,7 +206,7 @@ static void change_range(uint64_t offset, uint64_t len, const uint8_t *data, uin
 			cn_table_set(first + i, first + i + 1,
 				cn_table_hash(data + head + i * CN_BLOCK_LEN, first + i));
 		}
-		cn_blocks_last_written = offset / CN_BLOCK_LEN;
+		cn_blocks_evidence.blocks[0] = offset / CN_BLOCK_LEN + 1;
 	}
 	cn_journal_drop(first, first + n);
 	change_part(offset + done, len - done, data != NULL ? data + done : NULL);
@@ -242,7 +242,7 @@ void cn_blocks_seal(const struct cn_checkpoint *checkpoint)
 	next_index = (struct cn_index){.form = checkpoint != NULL ? CN_INDEX_TABLE : CN_INDEX_EMPTY,
 		.checkpoint = checkpoint != NULL ? *checkpoint : (struct cn_checkpoint){0},
 		.root = cn_table_write(),
-		.last_written = cn_blocks_last_written};
+		.evidence = cn_blocks_evidence};
 	cn_journal_seal();
 	pthread_mutex_unlock(&cn_table_lock);
 }

@@ -14,7 +14,7 @@
 /** A block that deserves the repair's next look; or CN_NO_BLOCK. */
 extern _Atomic uint64_t cn_blocks_suspect;
 /** For struct cn_index. */
-extern uint64_t cn_blocks_last_written;
+extern struct cn_evidence cn_blocks_evidence;
 
 /** How to read. */
 struct cn_reading {

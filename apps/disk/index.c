@@ -18,7 +18,8 @@ struct stored_index {
 	uint64_t magic; /**< CN_INDEX_WITNESSED: the checkpoint's index again */
 	/** CN_INDEX_WITNESSED: its first word is not 0 if the volume was found outdated. */
 	struct cn_checkpoint checkpoint;
-	uint64_t root, last_written;
+	uint64_t root;
+	struct cn_evidence evidence;
 	uint64_t hash; /**< of all before */
 };
 
@@ -52,13 +53,13 @@ struct cn_index cn_index_open(int fd)
 	return (struct cn_index){.form = CN_INDEX_TABLE,
 		.checkpoint = stored.checkpoint,
 		.root = stored.root,
-		.last_written = stored.last_written};
+		.evidence = stored.evidence};
 }
 
 void cn_index_write(const struct cn_index *index)
 {
 	struct stored_index stored = {{index->checkpoint.index, {.size = UINT64_MAX, UINT64_MAX}},
-		INDEX_MAGIC, index->checkpoint, index->root, index->last_written, 0};
+		INDEX_MAGIC, index->checkpoint, index->root, index->evidence, 0};
 
 	cn_record_copy_words(&stored, &stored, sizeof stored);
 	stored.hash = htole64(cn_disk_hash(&stored, offsetof(struct stored_index, hash), 0));

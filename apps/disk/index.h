@@ -18,12 +18,19 @@ enum cn_index_form {
 	CN_INDEX_TABLE,
 };
 
+/** What an older copy of the volume probably lacks. */
+struct cn_evidence {
+	/** Counted from 1; 0: none. The first was written last; the others were the witnesses. */
+	uint64_t blocks[1 + CN_N_WITNESSES];
+	uint64_t label_index; /**< of the checkpoint in a device's label, at the migration */
+};
+
 struct cn_index {
 	enum cn_index_form form;
 	bool is_outdated; /**< a volume without a table is known to lack writes */
 	struct cn_checkpoint checkpoint;
-	uint64_t root;         /**< of cn_table_write() */
-	uint64_t last_written; /**< a block that an older copy of the volume probably lacks */
+	uint64_t root; /**< of cn_table_write() */
+	struct cn_evidence evidence;
 	/** CN_INDEX_WITNESSED: some blocks of a file that were written shortly before. */
 	struct {
 		uint64_t number; /**< counted from 1; 0: none */

@@ -3,6 +3,7 @@
 #include "apps/disk/migration.h"
 
 #include "apps/disk/blocks.h"
+#include "apps/disk/device.h"
 #include "apps/disk/journal.h"
 #include "apps/disk/own_log.h"
 
@@ -107,11 +108,28 @@ static void adopt_blocks(uint64_t block, size_t n, bool keeps_trims)
 	}
 }
 
+/** The witnesses get their hashes at once, so that a later start notices an older copy. */
+static void keep_evidence(const struct cn_index *found)
+{
+	uint8_t bytes[CN_BLOCK_LEN];
+
+	cn_blocks_evidence.label_index = cn_device_checkpoint().index; /* 0 for a file */
+	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
+		const uint64_t block = found->witnesses[i].number - 1;
+
+		if (block < cn_volume_n_blocks() &&
+			cn_volume_read(bytes, block, 1, CN_FROM_CACHE)) {
+			cn_table_set(block, block + 1, cn_table_hash(bytes, block));
+			cn_blocks_evidence.blocks[1 + i] = block + 1;
+		}
+	}
+}
+
 /**
  * Marks each page of the table whose blocks have data, and takes its room before the clients can.
  * The checkpoint bars the volume's own release, so a lack of room must show before it.
  */
-static void begin_migration(const struct cn_checkpoint *checkpoint)
+static void begin_migration(const struct cn_index *found)
 {
 	const uint64_t end = cn_volume_n_blocks();
 	uint64_t n_pages = 0;
@@ -137,28 +155,37 @@ static void begin_migration(const struct cn_checkpoint *checkpoint)
 			" MiB there; free that much, or start the previous release again",
 			((n_pages + n_pages / CN_TABLE_ENTRIES) * 2 * CN_BLOCK_LEN >> 20) + 1);
 	}
-	store_table(checkpoint);
+	keep_evidence(found);
+	store_table(&found->checkpoint);
 }
 
-/** No hash would show which of the unhashed blocks are old, so only the peers can tell them. */
-static void repair_outdated(const struct cn_checkpoint *checkpoint)
+static bool has_unhashed_blocks(void)
 {
 	const uint64_t end = cn_volume_n_blocks();
+	uint64_t block = 0;
 
-	nbdkit_error("%s: the volume lacks its last write, and is repaired from the log, then from "
+	while ((block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end &&
+		cn_table_get(block) != CN_BLOCK_UNHASHED) {
+		block = cn_table_run_end(block);
+	}
+	return block < end;
+}
+
+/**
+ * No hash would show which of the unhashed blocks are old, and the peers may have no tables. So
+ * such a volume loses its checkpoint, and is kept until another node has filled this one.
+ */
+static void repair_outdated(void)
+{
+	if (has_unhashed_blocks()) {
+		cn_index_clear();
+		cn_disk_exit(CN_EXIT_FAILED, "the volume is older than `index`, as if put back "
+					     "from a copy; start nbdkit "
+					     "again, and the other nodes fill it");
+	}
+	nbdkit_error("%s: the volume lacks a write, and is repaired from the log, then from "
 		     "other nodes; check the medium, unless it was put back from a copy",
 		cn_settings.dir);
-	for (uint64_t block = 0, next; (block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end;
-		block = next) {
-		next = cn_table_run_end(block);
-		if (cn_table_get(block) == CN_BLOCK_UNHASHED) {
-			cn_table_set(block, next, CN_BLOCK_UNKNOWN);
-		}
-		if (cn_table_load() >= 100) {
-			store_table(checkpoint);
-		}
-	}
-	store_table(checkpoint);
 	cn_own_log_repair();
 }
 
@@ -214,12 +241,14 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		cn_table_set(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN);
 		store_table(&found->checkpoint);
 	} else if (found->form != CN_INDEX_TABLE) {
-		begin_migration(&found->checkpoint);
+		begin_migration(found);
 	} else {
 		cn_journal_recover();
-		cn_blocks_suspect = cn_blocks_last_written = found->last_written;
-		if (cn_own_log_proves_write_lost(found)) {
-			repair_outdated(&found->checkpoint);
+		cn_blocks_evidence = found->evidence;
+		cn_blocks_suspect = found->evidence.blocks[0] - 1;
+		if (cn_device_checkpoint().index < found->evidence.label_index ||
+			cn_own_log_proves_write_lost(found)) {
+			repair_outdated();
 		}
 	}
 }

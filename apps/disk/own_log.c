@@ -5,6 +5,8 @@
 #include <coronet/coronet.h>
 #include <string.h>
 
+#define N_SUSPECTS (1 + CN_N_WITNESSES)
+
 /** @return false if the log's entry changes no bytes */
 static bool decode_change(const struct coronet_write *write, struct cn_record *ret)
 {
@@ -30,7 +32,7 @@ static void explain_suspects(void *context, const struct coronet_write *write)
 	uint64_t *suspects = context;
 	struct cn_record record;
 
-	for (size_t i = 0; i < CN_N_WITNESSES && decode_change(write, &record); i++) {
+	for (size_t i = 0; i < N_SUSPECTS && decode_change(write, &record); i++) {
 		if (suspects[i] >= record.offset / CN_BLOCK_LEN &&
 			suspects[i] < cn_blocks_up_to(record.offset + record.len)) {
 			suspects[i] = CN_NO_BLOCK;
@@ -42,15 +44,22 @@ static bool has_suspect(const uint64_t *suspects)
 {
 	size_t i = 0;
 
-	while (i < CN_N_WITNESSES && suspects[i] == CN_NO_BLOCK) {
+	while (i < N_SUSPECTS && suspects[i] == CN_NO_BLOCK) {
 		i++;
 	}
-	return i < CN_N_WITNESSES;
+	return i < N_SUSPECTS;
+}
+
+static bool has_unexplained_suspect(uint64_t *suspects, const struct cn_index *found)
+{
+	return has_suspect(suspects) &&
+	       read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
+	       has_suspect(suspects);
 }
 
 bool cn_own_log_proves_outdated(const struct cn_index *found)
 {
-	uint64_t suspects[CN_N_WITNESSES];
+	uint64_t suspects[N_SUSPECTS] = {[CN_N_WITNESSES] = CN_NO_BLOCK};
 	uint64_t words[CN_BLOCK_LEN / sizeof(uint64_t)];
 
 	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
@@ -62,9 +71,7 @@ bool cn_own_log_proves_outdated(const struct cn_index *found)
 
 		suspects[i] = differs ? block : CN_NO_BLOCK;
 	}
-	return has_suspect(suspects) &&
-	       read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
-	       has_suspect(suspects);
+	return has_unexplained_suspect(suspects, found);
 }
 
 /** @return false if the volume has other bytes than the table expects. It has read them then. */
@@ -106,18 +113,17 @@ static void write_again(void *context, const struct coronet_write *write)
 
 bool cn_own_log_proves_write_lost(const struct cn_index *found)
 {
-	uint64_t suspects[CN_N_WITNESSES];
+	uint64_t suspects[N_SUSPECTS];
 	uint8_t bytes[CN_BLOCK_LEN];
 
-	if (found->last_written >= cn_volume_n_blocks() ||
-		has_its_hash(found->last_written, bytes)) {
-		return false;
+	for (size_t i = 0; i < N_SUSPECTS; i++) {
+		const uint64_t block = found->evidence.blocks[i] - 1;
+
+		suspects[i] = block >= cn_volume_n_blocks() || has_its_hash(block, bytes)
+				      ? CN_NO_BLOCK
+				      : block;
 	}
-	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
-		suspects[i] = found->last_written;
-	}
-	return read_own_log(found->checkpoint.index, explain_suspects, suspects) &&
-	       has_suspect(suspects);
+	return has_unexplained_suspect(suspects, found);
 }
 
 void cn_own_log_repair(void)

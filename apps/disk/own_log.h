@@ -16,7 +16,7 @@
  */
 bool cn_own_log_proves_outdated(const struct cn_index *found);
 
-/** @return true if a volume with a table lacks the checkpoint's last write likewise @role owner */
+/** @return true if a volume with a table differs from its evidence likewise @role owner */
 bool cn_own_log_proves_write_lost(const struct cn_index *found);
 
 /**

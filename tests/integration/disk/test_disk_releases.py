@@ -93,7 +93,7 @@ def a_migrating_node_is_a_voter(disk, args):
         disk.kill_servers(2)
         volumes.write(3, disk.size - 1000, 500)
         connect(disk, 1).expect(disk.size - 8192, volumes.content[-8192:])
-        expect(places() == [0], f"it has served only at MiB {places()}")
+        expect(places() in ([], [0]), f"it has served only at MiB {places()}")
         vsrun.wait_for(lambda: len(disk.file(1, "table").read_bytes().replace(b"\0", b"")) > 16384,
                        60, "nothing is hashed")
         volumes.await_checkpoints(1)
@@ -132,15 +132,25 @@ def a_passing_read_error_loses_nothing(disk, args):
         volumes.verify()
 
 
-def a_volume_is_put_back_during_its_migration(disk, args):
-    with Volumes(disk) as volumes:
-        model = slowly_upgraded(disk, args, volumes, 1)
-        volumes.write(3, 0, 4096)
-        volumes.await_checkpoints(1)
-        disk.kill_servers(1)
-        volumes.put_back({1: b"o" * disk.size})
+def volumes_are_put_back_during_their_migration(disk, args):
+    """Nothing is written after the upgrade. Node 2 has a device, and node 3 runs 0.9.0."""
+    with Volumes(disk, [2]) as volumes:
+        model = Model(disk, args.build, volumes.paths)
+        start_old(disk, args)
+        volumes.write(3, 0, SIZE)
+        volumes.stop(1, 2)
+        copies = volumes.copy(1, 2)
+        disk.start(1, 2)
+        volumes.write(3, 0, MIB)
+        volumes.stop(1, 2)
+        model.set("read_mb_per_s", 1, [1, 2])
+        upgrade(disk, 1, 2)
+        disk.kill_servers(1, 2)
         model.set("read_mb_per_s", None)
-        upgrade(disk, 2)
+        volumes.put_back(copies)
+        for node in 1, 2:
+            disk.start(node)
+            expect_end(disk, node, "older than `index`")
         disk.start(1)
         volumes.verify()
 
@@ -324,7 +334,8 @@ def main():
         an_unfenced_disk_is_upgraded)] + [
         part(function, 8 * SIZE, (), totem=TOTEM) for function in (
             a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,
-            a_volume_is_put_back_during_its_migration, a_migration_takes_its_room_first)] + [
+            volumes_are_put_back_during_their_migration,
+            a_migration_takes_its_room_first)] + [
         part(a_migrating_node_sends_no_zeros, 512 * SIZE, (), totem=TOTEM)])
 
 

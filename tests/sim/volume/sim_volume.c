@@ -383,15 +383,21 @@ static void await_pass(void)
 /** As a release without a table has left them: the volumes are ahead of their checkpoints. */
 static void store_old_volumes(bool has_odd_one)
 {
-	struct cn_checkpoint checkpoint = {.index = 1, .state = {w->first_size, w->first_size}};
+	struct cn_checkpoint checkpoint = {0};
 
-	cn_record_copy_words(&checkpoint, &checkpoint, sizeof checkpoint);
-	for (uint32_t i = 0; i < 30; i++) {
+	for (uint64_t i = 0, n_stored = cn_draw(50); i < 60; i++) {
+		if (i == n_stored) {
+			checkpoint = (struct cn_checkpoint){
+				w->head, {.size = w->content.size, w->first_size}};
+		}
 		cn_world_commit_any();
 	}
+	cn_record_copy_words(&checkpoint, &checkpoint, sizeof checkpoint);
 	FOR_NODES(node)
 	{
 		const int *fds = node->medium.fds;
+		const uint64_t bad =
+			cn_world_spot((uint32_t)cn_draw(CN_N_SPOTS)) / CN_BLOCK_LEN + 3;
 
 		cn_assert(ftruncate(fds[CN_FILE_VOLUME], (off_t)w->content.size) == 0);
 		for (uint32_t spot = 0; spot < CN_N_SPOTS; spot++) {
@@ -400,6 +406,9 @@ static void store_old_volumes(bool has_odd_one)
 		}
 		put_bytes(fds[CN_FILE_INDEX], &checkpoint, sizeof checkpoint, 0);
 		node->is_migrating = true;
+		if (!has_odd_one && cn_world_may_harm(node, CN_FILE_VOLUME, bad)) {
+			node->medium.unreadable[CN_FILE_VOLUME] = bad;
+		}
 	}
 	if (has_odd_one) {
 		put_bytes(w->nodes[1].medium.fds[CN_FILE_VOLUME], "odd", 3,

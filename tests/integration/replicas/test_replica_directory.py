@@ -42,7 +42,8 @@ def sound(args):
     dump(args, path, "--from", 3, status=2, says="begins at index 4")
     manual = (ROOT / "docs/reference/replica-commands.md").read_text(encoding="utf-8")
     expect_equal("the manual's example", [json.loads(line) for line in manual.splitlines()
-                                          if line.startswith('    {"index"')], entries[5:8])
+                                          if line.startswith('    {"index"') and '"epoch"' in line],
+                 entries[5:8])
     replica(args, "recover", path, status=2, says="nothing is changed")
     replica(args, "recover", path, status=2, says="nothing is changed", answer="")
     expect(contents(path) == before, "the directory has changed")

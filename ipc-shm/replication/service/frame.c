@@ -80,8 +80,7 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 			"the replica has not published the subscriber's last result: the group has "
 			"another history, or its program has changed without a version"),
 		[CN_GOODBYE_NO_RESULTS] =
-			VERDICT(CS_ERR_VERSION, "the replica has no results; upgrade it, and set "
-						"`publishes` in its program"),
+			VERDICT(CS_ERR_VERSION, "the replica lacks `publishes`, or is too old"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];

@@ -105,13 +105,17 @@ int cn_session_build(struct cn_session *s, enum cn_hugepages_want want)
 {
 	struct cn_client *c =
 		aligned_alloc(CN_CACHE_LINE, CN_ALIGN_UP(sizeof *c, (size_t)CN_CACHE_LINE));
+	const size_t queue_at = offsetof(struct cn_client, barriers.queue);
+	const size_t queue_end = queue_at + sizeof c->barriers.queue;
 	void *skip;
 	int err;
 
 	if (c == NULL) {
 		return -ENOMEM;
 	}
-	memset(c, 0, sizeof *c);
+	/* Few clients use their long queue of barriers, and untouched pages take no memory. */
+	memset(c, 0, queue_at);
+	memset((char *)c + queue_end, 0, sizeof *c - queue_end);
 	c->doorbell.fd = -1;
 	s->client = c;
 	err = make_memory(s, want);

@@ -11,6 +11,12 @@
 #define TRACKED_LEN     4096u /**< of a block [bytes] */
 #define BOOT_SECTOR_LEN 512u
 
+/** setbit() draws a warning about its conversion in a build with UBSan. */
+static void set_block_bit(uint8_t *bits, uint64_t block)
+{
+	bits[block / NBBY] = (uint8_t)(bits[block / NBBY] | 1u << block % NBBY);
+}
+
 struct cn_open_writes cn_open_writes = {TAILQ_HEAD_INITIALIZER(cn_open_writes.list)};
 static LIST_HEAD(, cn_read_set) read_sets;
 
@@ -23,7 +29,7 @@ static void mark_overwritten(struct cn_read_set *set, uint64_t offset, uint64_t 
 {
 	for (uint64_t b = offset / TRACKED_LEN, end = end_block(set, offset, len); b < end; b++) {
 		if (isset(set->is_read, b) && isclr(set->is_changed, b)) {
-			setbit(set->is_changed, b);
+			set_block_bit(set->is_changed, b);
 			set->n_changed++;
 		}
 	}
@@ -66,7 +72,7 @@ void cn_staleness_note_read(struct cn_read_set *set, uint64_t size, uint64_t off
 		LIST_INSERT_HEAD(&read_sets, set, link);
 	}
 	for (uint64_t b = offset / TRACKED_LEN, end = end_block(set, offset, len); b < end; b++) {
-		setbit(set->is_read, b);
+		set_block_bit(set->is_read, b);
 		if (isset(set->is_changed, b)) {
 			set->is_changed[b / NBBY] ^= (uint8_t)(1u << b % NBBY);
 			set->n_changed--;

@@ -179,9 +179,9 @@ static void repair_outdated(void)
 {
 	if (has_unhashed_blocks()) {
 		cn_index_clear();
-		cn_disk_exit(CN_EXIT_FAILED, "the volume is older than `index`, as if put back "
-					     "from a copy; start nbdkit "
-					     "again, and the other nodes fill it");
+		cn_disk_exit(CN_EXIT_FAILED,
+			"the volume is older than `index`, as if put back from a copy; "
+			"start nbdkit again, and the other nodes fill it");
 	}
 	nbdkit_error("%s: the volume lacks a write, and is repaired from the log, then from "
 		     "other nodes; check the medium, unless it was put back from a copy",

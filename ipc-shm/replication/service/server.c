@@ -353,28 +353,26 @@ static void serve_active(struct cn_server *s)
  * just taken. If all left behind each tick, a write that replies to thousands would hold up the
  * next one, and each reply would be sent alone.
  */
-static void serve_replied(struct cn_server *s, cn_ns other_work_since)
+static void serve_replied(struct cn_server *s)
 {
 	const cn_ns began = cn_server_clock(s);
 	const cn_ns until = began + CN_MAX(CN_SERVER_SEND_SLICE(s->host.limits.sweep),
-					    began - cn_ns_min(began, other_work_since));
+					    began - cn_ns_min(began, s->now));
 
 	do {
 		serve(CN_CONNECTION_OF(s->replied.next, replied));
 	} while (!cn_list_empty(&s->replied) && cn_server_clock(s) < until);
 	s->wake_at = cn_list_empty(&s->replied) ? s->wake_at : s->now;
-	s->other_work_since = cn_server_clock(s);
 }
 
 cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 {
 	const uint64_t n_reads_done = s->standing.n_reads_done;
-	const cn_ns other_work_since = s->other_work_since;
 
 	if (cn_durable_error(s->replica) != CS_OK) {
 		return CN_NEVER; /* its sessions may lack a reply */
 	}
-	s->now = s->other_work_since = now;
+	s->now = now;
 	s->wake_at = CN_NEVER;
 	s->standing = cn_durable_standing(s->replica);
 	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
@@ -392,12 +390,12 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	resume_stalled(s);
 	serve_active(s);
 	if (!cn_list_empty(&s->replied)) {
-		serve_replied(s, other_work_since);
+		serve_replied(s);
 	}
 	cn_server_admit(s);
 	cn_server_feed(s);
 	if (s->n_unvisited != 0) {
-		cn_server_send_results(s, other_work_since);
+		cn_server_send_results(s);
 	}
 	if (s->n_list_requests != 0) {
 		cn_server_list_sessions(s);

@@ -197,10 +197,9 @@ struct cn_server {
 	struct cn_results results;
 	struct cn_list subscribed; /**< in the order of their turns */
 	uint32_t n_subscribers;
-	uint32_t n_unvisited;   /**< the first of them, for which there may be news */
-	bool has_backlog;       /**< a batch of the last turn was too short for its subscriber */
-	cn_ns subscribers_at;   /**< their next turn */
-	cn_ns other_work_since; /**< the last step's begin, or the end of its sending */
+	uint32_t n_unvisited; /**< the first of them, for which there may be news */
+	bool has_backlog;     /**< a batch of the last turn was too short for its subscriber */
+	cn_ns subscribers_at; /**< their next turn */
 
 	cn_ns feed_at; /**< the followers' next turn */
 	struct cn_durable_queue recent;

@@ -162,7 +162,7 @@ void cn_server_consider_results(struct cn_service_connection *c);
 /** Tells a subscriber that has all results how far that reaches, if that is news. @role owner */
 void cn_server_tell_progress(struct cn_service_connection *c);
 /** Gives the subscribers their turn, if it is due. @role owner */
-void cn_server_send_results(struct cn_server *s, cn_ns other_work_since);
+void cn_server_send_results(struct cn_server *s);
 
 /* timers.c */
 

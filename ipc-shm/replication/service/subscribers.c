@@ -136,7 +136,7 @@ static bool is_due(struct cn_server *s)
 	return cn_server_reached(s, s->subscribers_at);
 }
 
-void cn_server_send_results(struct cn_server *s, cn_ns other_work_since)
+void cn_server_send_results(struct cn_server *s)
 {
 	cn_ns slice;
 	cn_ns began;
@@ -147,9 +147,9 @@ void cn_server_send_results(struct cn_server *s, cn_ns other_work_since)
 	}
 	s->has_backlog = false;
 	began = cn_server_clock(s);
-	/* They keep their quarter of the time beside a slow apply() too. */
-	slice = CN_MAX(CN_SERVER_SEND_SLICE(s->host.limits.sweep),
-		(began - cn_ns_min(began, other_work_since)) / 3);
+	/* `now` is from before the tick, so they keep their quarter beside a slow apply(). */
+	slice = CN_MAX(
+		CN_SERVER_SEND_SLICE(s->host.limits.sweep), (began - cn_ns_min(began, s->now)) / 3);
 	for (uint32_t n = s->n_subscribers + MORE_BATCHES;
 		n != 0 && s->n_unvisited != 0 && s->n_subscribers != 0; n--) {
 		struct cn_service_connection *c = CN_CONNECTION_OF(s->subscribed.next, subscribed);
@@ -167,7 +167,6 @@ void cn_server_send_results(struct cn_server *s, cn_ns other_work_since)
 		}
 	}
 	s->n_unvisited = CN_MIN(s->n_unvisited, s->n_subscribers);
-	s->other_work_since = cn_server_clock(s);
 	s->subscribers_at = has_sent ? cn_server_next_turn(s, began) : s->subscribers_at;
 	if (s->n_unvisited != 0 && is_due(s)) {
 		s->wake_at = s->now;

@@ -129,8 +129,7 @@ cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64
 	return CS_OK;
 }
 
-/* A replica that keeps the timers would differ only at their limit, so `output` shows it at once.
- */
+/* It counts in `output`, or a replica that keeps the timers would differ only at their limit. */
 cs_error_t cn_sessions_cancel_timer(struct cn_sessions *all, uint64_t time_ns, uint64_t tag)
 {
 	const struct cn_service_timer timer = {time_ns, tag};

@@ -4,7 +4,7 @@
  * the arguments MUTANT PLAY it runs one.
  */
 #include "ipc-shm/replication/consensus/parts.h"
-#include "tests/unit/durable/steps.h"
+#include "tests/unit/durable/large_state.h"
 
 static void an_absent_voter_gets_only_the_log(void **state)
 {
@@ -91,17 +91,6 @@ static void a_new_voter_counts_at_the_next_trim(void **state)
 	assert_int_equal(a->d->retention.n, 3);
 }
 
-#define STATE_LEN 400000u
-
-static void begin_with_large_state(uint32_t n_replicas)
-{
-	begin(n_replicas);
-	a->chunk_len = 1000;
-	a->n_copies = STATE_LEN / a->chunk_len;
-	write_some(a, 20, 7000);
-	assert_true(a->d->log.snapshot_len > STATE_LEN);
-}
-
 /** B and C have small snapshots, and so take many. */
 static void short_rounds_of_peers_force_no_snapshots(void **state)
 {
@@ -109,21 +98,29 @@ static void short_rounds_of_peers_force_no_snapshots(void **state)
 
 	(void)state;
 	begin_with_large_state(3);
+	cn_simfs_set_capacity(a->fs, 100 * (uint64_t)STATE_LEN);
+	a->d->config.retention = UINT64_MAX / 2; /* nor does a retention that is not reached */
+	cn_bed_run(CN_SEC(2));
 	n_before = a->n_snapshots;
 	write_some(a, STATE_LEN / 7000 / 2, 7000);
 	assert_int_equal(a->n_snapshots, n_before);
 }
 
-/** The disk holds two snapshots, but not beside a log that is as long as one. */
+/** Two snapshots fit, but not beside a log as long as one. A lone voter takes no turns. */
 static void a_small_disk_gets_its_snapshot_early(void **state)
 {
 	(void)state;
-	begin_with_large_state(1); /* which takes no turns */
-	cn_simfs_set_capacity(a->fs, 3 * STATE_LEN - STATE_LEN / 8);
-	cn_bed_run(CN_SEC(2));
-	write_some(a, 300, 7000);
-	assert_int_equal(a->n_done, 330);
-	assert_int_equal(a->n_snapshots, cn_bed_status(a).counters.snapshots_taken);
+	for (uint32_t n_replicas = 1; n_replicas <= 3; n_replicas += 2) {
+		begin_with_large_state(n_replicas);
+		cn_simfs_set_capacity(a->fs, 3 * STATE_LEN - STATE_LEN / 8);
+		cn_bed_run(CN_SEC(2));
+		write_some(a, 300, 7000);
+		assert_int_equal(a->n_done, 330);
+		assert_int_equal(a->n_snapshots, cn_bed_status(a).counters.snapshots_taken);
+		if (n_replicas == 1) {
+			cn_bed_close();
+		}
+	}
 }
 
 /** A peer or a mirror that has been sent a snapshot may otherwise hold as much log as that. */

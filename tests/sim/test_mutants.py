@@ -29,6 +29,8 @@ SEEDS = 3000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
 PLAYS = {"G": "sim_scale", "H": "sim_hot", "T": "sim_token_loss"}
+# Those of sim_hot's plays of SAFE messages, which come last. The others take half a minute.
+SAFE_PREDICATES = ("H8", "H9", "H10", "H11", "H12")
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
@@ -149,7 +151,8 @@ def judge(sound, path, name, first_seeds):
         out = call([os.path.join(path, program_of(predicate)), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:
-        seen = first_line([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant",
+        option = "--safe-mutant" if predicate in SAFE_PREDICATES else "--mutant"
+        seen = first_line([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), option,
                            name], rf"violated: {predicate}: (\w+, seed \d+)")
         return bool(seen), f"{predicate:<3} " + (seen[1] if seen else "not reported")
     if name in first_seeds and (text := shown_by(sound, path, name, first_seeds[name])):

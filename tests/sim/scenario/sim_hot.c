@@ -422,10 +422,14 @@ int main(int argc, char **argv)
 		print_table();
 	} else if (argc == 2 && strcmp(argv[1], "--safe-table") == 0) {
 		hot_safe_print_table();
+	} else if (argc == 3 && strcmp(argv[1], "--safe-mutant") == 0 &&
+		   cn_sim_mutant_choose(argv[2])) {
+		hot_safe_check();
 	} else if (mutant ? cn_sim_mutant_choose(argv[2]) : argc == 1) {
 		check_all();
 	} else {
-		(void)fputs("usage: sim_hot [--table | --safe-table | --mutant NAME]\n", stderr);
+		(void)fputs(
+			"usage: sim_hot [--table | --safe-table | --[safe-]mutant NAME]\n", stderr);
 		return 2;
 	}
 	return hot_n_failed != 0;

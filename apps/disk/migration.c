@@ -179,9 +179,12 @@ static void repair_outdated(void)
 {
 	if (has_unhashed_blocks()) {
 		cn_index_clear();
+		/* For an adoption. Beside a checkpoint it would hide that the volume is old. */
+		cn_own_log_repair();
 		cn_disk_exit(CN_EXIT_FAILED,
 			"the volume is older than `index`, as if put back from a copy; "
-			"start nbdkit again, and the other nodes fill it");
+			"start nbdkit again, and the other nodes fill it. If all nodes say "
+			"this, adopt the best volume");
 	}
 	nbdkit_error("%s: the volume lacks a write, and is repaired from the log, then from "
 		     "other nodes; check the medium, unless it was put back from a copy",

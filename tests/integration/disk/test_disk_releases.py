@@ -151,6 +151,7 @@ def volumes_are_put_back_during_their_migration(disk, args):
         for node in 1, 2:
             disk.start(node)
             expect_end(disk, node, "older than `index`")
+        expect_safe(volumes.copy(1)[1][:4096] == volumes.content[:4096], "the log's write is lost")
         disk.start(1)
         volumes.verify()
 

@@ -47,7 +47,7 @@ foreach name, target : fuzz_targets
     args: ['--mutate', target['mutations'].to_string(),
       meson.current_source_dir() / 'corpus' / name],
     # Meson has malloc() fill what it returns, which would touch whole pools for each input.
-    env: name == 'ordered' ? {'MALLOC_PERTURB_': '0'} : {},
+    env: name in ['group', 'ordered'] ? {'MALLOC_PERTURB_': '0'} : {},
     suite: 'fuzz',
     timeout: 300)
   if get_option('fuzz')

@@ -215,6 +215,7 @@ def run_as(user, folder, full):
            "LANG": "C.UTF-8"}
     if not full:
         env["CFLAGS"] = "-O0 -g0"  # the optimizer would take two thirds of the build's time
+        env["C_INCLUDE_PATH"] = f"{tree}/tests/runner/include"
     argv = ["./quickstart"]
     if user is not None:
         subprocess.run(["chown", "-R", f"{user}:{user}", folder], check=True)

@@ -7,6 +7,7 @@
  */
 #include "tests/model/rnd.h"
 #include "tests/unit/keys/bed.h"
+#include "tests/unit/support/quick.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -158,10 +159,11 @@ static void begin(uint32_t n)
 
 static void keys__random_rings__equal_and_nothing_agreed_is_lost(void **state)
 {
+	const uint32_t seeds = SEEDS / cn_test_step();
 	uint32_t done = 0;
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+	for (uint64_t seed = 1; seed <= seeds; seed++) {
 		uint32_t n = 3 + (uint32_t)(seed % 3);
 		rnd.x = seed * 0x9e3779b97f4a7c15ull;
 		begin(n);
@@ -186,7 +188,7 @@ static void keys__random_rings__equal_and_nothing_agreed_is_lost(void **state)
 		assert_int_equal(bed_close(NULL), 0);
 	}
 	print_message("%u wishes carried out, %u times checked\n", done, agreed_checks);
-	assert_true(done > 100 * SEEDS && agreed_checks > 10 * SEEDS);
+	assert_true(done > 100 * seeds && agreed_checks > 10 * seeds);
 }
 
 int main(void)

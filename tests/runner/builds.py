@@ -52,8 +52,9 @@ CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", WERROR, "-Ddassert=on")
 OPTIMIZED = ("-Dbuildtype=release", WERROR)
 # -O1 -g1 halves the time to compile and adds a tenth to the time to run.
 QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Ddassert=on")
-# The first report ends a test anyway, and code that need not go on after one compiles faster.
-SANITIZED = (*QUICK_TO_COMPILE, "-Dc_args=-g1 -fno-sanitize-recover=all",
+# The first report ends a test anyway, and code that need not go on after one compiles faster. The
+# other builds give the warnings.
+SANITIZED = (*QUICK_TO_COMPILE, "-Dc_args=-g1 -w -fno-sanitize-recover=all",
              "-Db_sanitize=address,undefined")
 # gold links the sanitizers' large objects in half the time. Debian 13 does not install it.
 QUICK_TO_LINK = ("-Dc_link_args=-fuse-ld=gold",) if shutil.which("ld.gold") else ()

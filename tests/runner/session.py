@@ -30,7 +30,7 @@ SKIPPED = 77
 TIMEOUT, TIMEOUT_FULL = 3600, 7200
 # A short form that still runs so long after the deadline is ended, and fails [s]. Otherwise CI
 # would stop the whole job, and the report would be lost.
-GRACE = 7 * 60
+GRACE = 5 * 60
 # A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
 # computes for 10 s can take minutes.
 MESON_TIMEOUT_FACTOR = 20
@@ -95,6 +95,7 @@ class Session:
         env = {"CORONET_VM_CACHE": os.path.join(self.out, "vm"),
                "CORONET_COMPAT_CACHE": os.path.join(self.out, "compat"),
                "PYTHONPYCACHEPREFIX": os.path.join(self.out, "pycache"),
+               "C_INCLUDE_PATH": os.path.join(builds.ROOT, "tests", "runner", "include"),
                **SANITIZER_ENV, **os.environ, **variables}
         # Python's bytecode is kept below out/, or each script would compile its modules twice.
         env.pop("PYTHONDONTWRITEBYTECODE", None)

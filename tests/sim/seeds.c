@@ -4,6 +4,7 @@
 
 #include "rings/base/assert.h"
 #include "tests/sim/mutants.h"
+#include "tests/unit/support/quick.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -15,8 +16,6 @@
 /** Seeds with --full, or CORONET_TEST_FULL=1, unless the program has its own number. */
 #define SEEDS_FULL 10000u
 #define MARKS_MAX  160u
-/** With CORONET_TEST_QUICK=1, only one in so many of the short form's seeds runs. */
-#define QUICK_STEP 5u
 /** The ceiling on runs with known violations: so many, and one more for so many seeds. */
 #define KNOWN_LEAST 2u
 #define KNOWN_EVERY 1500u
@@ -146,7 +145,7 @@ static uint64_t default_seeds(const struct cn_seeds_program *program, uint64_t n
 	if (is_set("CORONET_TEST_FULL")) {
 		return n_full;
 	}
-	step = is_set("CORONET_TEST_QUICK") ? QUICK_STEP : 1;
+	step = cn_test_step();
 	return (program->n_seeds + step - 1) / step;
 }
 

@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/scenario/hot_run.h"
 #include "tests/sim/scenario/scenario.h"
+#include "tests/unit/support/quick.h"
 
 #include <stdio.h>
 
@@ -71,8 +72,11 @@ static void expect_of_runs(const struct hot_ring *ring, const char *predicate, c
 /** H8 and H9. In a larger ring, three senders make the token rotate now and then. */
 static void check_costs(struct hot_ring ring)
 {
+	/* check_impaired() plays the long gaps in the quick form too. */
+	const size_t n_gaps = CN_ARRAY_LEN(gaps) - (cn_test_step() > 1);
+
 	for (uint32_t k = 1; k <= (ring.n_nodes == 3 ? 3U : 2U); k++) {
-		for (size_t i = 0; i < CN_ARRAY_LEN(gaps); i++) {
+		for (size_t i = CN_ARRAY_LEN(gaps) - n_gaps; i < CN_ARRAY_LEN(gaps); i++) {
 			const struct costs c = costs_of(ring, k, gaps[i]);
 
 			expect_of_runs(&ring, "H8", "hops beyond AGREED's",

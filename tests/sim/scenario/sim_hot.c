@@ -23,6 +23,7 @@
 #include "tests/sim/mutants.h"
 #include "tests/sim/scenario/hot_run.h"
 #include "tests/sim/scenario/scenario.h"
+#include "tests/unit/support/quick.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -404,7 +405,7 @@ static void check_all(void)
 	check_lossy_member(1);
 	check_lossy_member(2);
 	for (enum holder_does does = ACCEPTS; does < HOLDER_DOES_N; does++) {
-		for (cn_ns delay = 0; delay < 16 * HOP; delay += HOP) {
+		for (cn_ns delay = 0; delay < 16 * HOP; delay += cn_test_step() * HOP) {
 			for (size_t i = 0; i < CN_ARRAY_LEN(faults); i++) {
 				check_open_offer(does, delay, &faults[i]);
 			}

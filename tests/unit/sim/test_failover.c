@@ -10,6 +10,7 @@
 #include "tests/sim/cluster/observe.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/swarm.h"
+#include "tests/unit/support/quick.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -123,7 +124,7 @@ static void sixteen_nodes_start_without_a_timeout(void **state)
 	struct cn_sim_options o;
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= 20; seed++) {
+	for (uint64_t seed = 1; seed <= 20; seed += cn_test_step()) {
 		cn_lasting_options(16, TOKEN, HOP, fault, &o);
 		o.seed = seed;
 		o.steady = false;
@@ -178,7 +179,7 @@ static void a_node_that_returns_as_corosync_costs_no_timeout(void **state)
 	uint32_t late = 0;
 
 	(void)state;
-	for (uint32_t seed = 1; seed <= 60; seed++) {
+	for (uint32_t seed = 1; seed <= 60; seed += cn_test_step()) {
 		cn_lasting_options(3, TOKEN, HOP, (struct cn_lasting){0}, &o);
 		o.seed = seed;
 		o.steady = false;
@@ -205,7 +206,7 @@ static void loss_and_freezes_raise_no_suspicion(void **state)
 	(void)state;
 	cn_lasting_options(3, TOKEN, HOP, fault, &o);
 	o.loss_ppm = 50000;
-	o.end = fault.at + CN_SEC(20 * 60);
+	o.end = fault.at + CN_SEC(20 * 60) / cn_test_step();
 	sim = cn_sim_open(&o);
 	sim->max_events *= 4;
 	sender = 0;

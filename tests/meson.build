@@ -4,7 +4,7 @@
 # --setup=plain, which leaves that out. A python3 on the PATH may be a shim that is slow to start.
 add_test_setup('isolated', is_default: true,
   exe_wrapper: [find_program('/usr/bin/python3', 'python3'), '-BS',
-    meson.current_source_dir() / 'integration/isolate_program.py'])
+    meson.current_source_dir() / 'integration/lib/isolate_program.py'])
 add_test_setup('plain')
 
 subdir('lint')

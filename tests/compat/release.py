@@ -2,7 +2,7 @@
 """The sides of the compat suite as installed trees: the last release, and the build under test.
 
 The release is built from the git history, once, into $CORONET_COMPAT_CACHE (default: the parent of
-the build directory). Importing this module makes tests/integration importable.
+the build directory). Importing this module makes tests/integration/lib importable.
 """
 
 import contextlib
@@ -17,7 +17,7 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
+sys.path.insert(0, os.path.join(ROOT, "tests/integration/lib"))
 
 import isolate  # noqa: E402
 import netns  # noqa: E402

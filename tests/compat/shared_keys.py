@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Reads and writes the shared keys of a node, through tests/integration/keyscall.py."""
+"""Reads and writes the shared keys of a node, through tests/integration/lib/keyscall.py."""
 
 import hashlib
 import json
@@ -11,7 +11,7 @@ import release
 
 import vsrun
 
-KEYSCALL = [sys.executable, "-S", os.path.join(release.ROOT, "tests", "integration", "keyscall.py")]
+KEYSCALL = [sys.executable, "-S", os.path.join(release.ROOT, "tests/integration/lib/keyscall.py")]
 CS_OK, CS_ERR_TRY_AGAIN, CS_ERR_ACCESS = 1, 6, 11
 UINT32, STRING = 6, 11
 

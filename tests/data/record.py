@@ -12,7 +12,7 @@ import sys
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "integration"))
+sys.path.insert(0, str(HERE.parent / "integration/lib"))
 
 import harness  # noqa: E402, F401
 import nbd_client as nbd  # noqa: E402

@@ -11,11 +11,11 @@ import subprocess
 import sys
 import time
 
+import harness
 import vscheck
 import vsrun
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-CALL = os.path.join(HERE, "cpgcall.py")
+CALL = os.path.join(harness.LIB, "cpgcall.py")
 # As small as the daemon makes them under load: what a receiver that stands still piles up fastest.
 FLOOD = ("--brief", "--min", 64, "--max", 64, "--rate", 0, "--safe", 0)
 

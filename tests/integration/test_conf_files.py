@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 
+import harness  # noqa: F401
 import isolate
 import vsrun
 from conf_host import judge

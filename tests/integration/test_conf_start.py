@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 
+import harness  # noqa: F401
 import vsrun
 from checks import expect, expect_safe
 from conf_host import TWO, Host, judge

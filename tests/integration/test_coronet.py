@@ -9,6 +9,7 @@ import re
 import subprocess
 import time
 
+import harness  # noqa: F401
 import vsrun
 from checks import subject_is_a_pause
 from findings import coronet, diagnose

@@ -13,13 +13,13 @@ import sys
 import time
 import unittest.mock
 
+import harness
 import isolate
 import netns
 import vsrun
 from users import FRIEND, NOBODY, STRANGER, as_user, can_change_user
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-CALL = os.path.join(HERE, "cpgcall.py")
+CALL = os.path.join(harness.LIB, "cpgcall.py")
 CS_OK, CS_ERR_ACCESS = 1, 11
 
 GOOD = netns.conf_text({1: "127.0.0.1"})

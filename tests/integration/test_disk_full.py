@@ -6,6 +6,7 @@ once there is space again."""
 import os
 import struct
 
+import harness  # noqa: F401
 import vsrun
 from checks import expect_equal as expect
 from disks import FULL, Disks

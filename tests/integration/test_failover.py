@@ -11,6 +11,7 @@ import re
 import signal
 import time
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from failover_run import ALL, LONG, WAIT_S, Run, embedded

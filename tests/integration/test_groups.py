@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 
+import harness  # noqa: F401
 import groupcheck
 import vsrun
 from checks import expect, expect_safe, need_programs

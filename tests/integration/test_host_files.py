@@ -10,6 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import harness  # noqa: F401
 import failed_files
 import isolate
 import netns

@@ -11,6 +11,7 @@ import signal
 import subprocess
 import time
 
+import harness  # noqa: F401
 import host_stalls
 import isolate
 import vsrun

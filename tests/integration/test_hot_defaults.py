@@ -7,6 +7,7 @@ Beside other programs a round outlasts that lease, so the runner gives this scri
 
 import os
 
+import harness  # noqa: F401
 import hot_ring
 import vsrun
 from checks import expect

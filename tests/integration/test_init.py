@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect

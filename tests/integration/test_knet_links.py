@@ -8,12 +8,13 @@ import os
 import re
 import sys
 
+import harness
 import knetfiles
 import netns
 import vsrun
 from checks import expect, expect_equal
 
-EXAMPLE = os.path.join(netns.HERE, "..", "..", "docs", "examples", "knet.conf")
+EXAMPLE = os.path.join(harness.ROOT, "docs", "examples", "knet.conf")
 # No busy machine keeps a daemon from answering for so long.
 PINGS = {"knet_ping_interval": 50, "knet_ping_timeout": 4000}
 PORTS = {0: 5405, 1: 7001}

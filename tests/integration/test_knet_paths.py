@@ -6,6 +6,7 @@ The ring must stay as it is, and no message may be lost. No time is asserted: th
 the pause in virtual time, and perf/compare/failover measures it.
 """
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from knet_paths import address_comes_late, one_link_fails, path_narrows

@@ -5,6 +5,7 @@ order; one that is cut off by a fault is delivered to nobody."""
 
 import time
 
+import harness  # noqa: F401
 import vsrun
 
 MB = 1000 * 1000

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import harness  # noqa: F401
 import vsrun
 from checks import expect
 

@@ -11,6 +11,7 @@ import functools
 import os
 import re
 
+import harness  # noqa: F401
 import many_nodes
 import vsrun
 from checks import Failed, Void, expect, expect_equal, outcome

@@ -8,10 +8,10 @@ come and go, and beside Debian's corosync.
 import os
 import subprocess
 
+import harness
 import vsrun
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-MEMORY = os.path.join(HERE, "memory_use.py")
+MEMORY = os.path.join(harness.LIB, "memory_use.py")
 # A sanitizer's own bookkeeping counts as the daemon's, and it keeps 256 MiB of what was freed: then
 # it is shown only that nothing explodes.
 LIMIT_KIB = {False: 64, True: 1024}

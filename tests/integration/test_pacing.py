@@ -3,6 +3,7 @@
 """totem.pacing_rate on real daemons: frames wait for the pacer, none follows the token, and all
 clients get the same messages, also when a node dies meanwhile."""
 
+import harness  # noqa: F401
 import vsrun
 
 

@@ -8,6 +8,7 @@ that daemon's death. `coronet stats` shows the stages of the messages.
 
 import os
 
+import harness  # noqa: F401
 import vsrun
 from checks import expect, expect_equal
 from quiet_sender import LIVENESS, POLLING, Sender

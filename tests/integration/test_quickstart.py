@@ -21,6 +21,7 @@ import threading
 import time
 import urllib.request
 
+import harness  # noqa: F401
 from quickstart_output import ROOT, RUN_SECONDS, compares
 
 NOBODY = 65534

@@ -16,6 +16,7 @@ import tempfile
 import threading
 from pathlib import Path
 
+import harness  # noqa: F401
 import netns
 from checks import expect, expect_equal, run_parts
 from quickstart_output import ROOT, RUN_SECONDS, compares

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 
+import harness  # noqa: F401
 import isolate
 import netns
 import vsrun

@@ -11,6 +11,7 @@ and 5 nodes, the default timeouts, and takes longer over each fault.
 import random
 import time
 
+import harness  # noqa: F401
 import vsrun
 
 FULL_SECONDS = 15

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 
+import harness  # noqa: F401
 import isolate
 import served
 import vsrun

@@ -11,6 +11,7 @@ import os
 import shutil
 import sys
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect_equal as expect, expect_kept

@@ -7,6 +7,7 @@ import json
 import os
 import sys
 
+import harness
 import hot_ring
 import netns
 import shaping
@@ -57,7 +58,7 @@ def shallow_buffers(args):
 
 
 def delivery_order(run, n_long, then):
-    program = os.path.join(os.path.dirname(os.path.abspath(__file__)), "long_then_short.py")
+    program = os.path.join(harness.LIB, "long_then_short.py")
     return run.cluster.run(1, [sys.executable, program, str(n_long), then]).stdout.strip()
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 
+import harness  # noqa: F401
 import hot_ring
 import shaping
 import vsrun

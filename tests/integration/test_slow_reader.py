@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect, expect_safe

@@ -9,6 +9,7 @@ import shutil
 import sys
 from pathlib import Path
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect, expect_equal, expect_kept

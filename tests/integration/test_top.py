@@ -9,6 +9,7 @@ import signal
 import subprocess
 import termios
 
+import harness  # noqa: F401
 import vsrun
 
 TIMEOUT = 60

@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 
+import harness  # noqa: F401
 import vsrun
 from checks import expect
 from conf_host import Host

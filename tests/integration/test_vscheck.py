@@ -11,6 +11,7 @@ import os
 import sys
 import tempfile
 
+import harness  # noqa: F401
 import vscheck
 
 GOOD = {

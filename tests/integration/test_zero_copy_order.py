@@ -10,11 +10,12 @@ import random
 import subprocess
 import sys
 
+import harness
 import checks
 import vsrun
 from checks import expect, expect_equal, expect_safe
 
-PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "zero_copy_order.py")
+PROGRAM = os.path.join(harness.LIB, "zero_copy_order.py")
 # The handle of another process, and one that has no zero-copy buffer.
 OTHER, PLAIN = 0, 3
 LONG, SHORT = 200000, 16

@@ -12,7 +12,7 @@ import tempfile
 import types
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration/lib"))
 
 import vscheck  # noqa: E402
 from checks import expect_equal, expect_safe, outcome, run_parts  # noqa: E402

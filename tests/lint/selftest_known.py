@@ -14,7 +14,7 @@ from unittest import mock
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
-sys.path[:0] = str(TESTS / "runner"), str(TESTS / "integration")
+sys.path[:0] = str(TESTS / "runner"), str(TESTS / "integration/lib")
 
 import builds  # noqa: E402
 import checks  # noqa: E402
@@ -40,14 +40,14 @@ SIMULATOR = '#!/bin/sh\nprintf "$1"; exit $2\n'
 # Its first two arguments are the code of its parts.
 SCRIPT = f"""#!{sys.executable} -S
 import atexit, sys
-sys.path.insert(0, "{TESTS}/integration")
+sys.path.insert(0, "{TESTS}/integration/lib")
 from checks import *
 run_parts([("size 3: a, b", lambda: exec(sys.argv[1])), ("other", lambda: exec(sys.argv[2]))])
 """
 # Each letter of its first argument is what one play of its part does, and the last is repeated.
 PLAYS_SCRIPT = f"""#!{sys.executable} -S
 import sys
-sys.path.insert(0, "{TESTS}/integration")
+sys.path.insert(0, "{TESTS}/integration/lib")
 from checks import *
 letters = list(sys.argv[1])
 

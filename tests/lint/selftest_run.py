@@ -171,7 +171,7 @@ def failed_part():
         run = session.Session(report, tmp, jobs=1, full=False)
         run.check("sim", builds.GCC, "parts",
                   [sys.executable, "-B", "-c", FAILING_SCRIPT,
-                   os.path.join(builds.ROOT, "tests/integration"), os.path.join(tmp, "world")])
+                   os.path.join(builds.ROOT, "tests/integration/lib"), os.path.join(tmp, "world")])
         run.close()
         kept = {str(path.relative_to(tmp)): (path.stat().st_size, path.read_text()[-3:])
                 for path in pathlib.Path(tmp).glob("failed/**/*.log")}
@@ -223,7 +223,7 @@ def repeats():
     with tempfile.TemporaryDirectory() as tmp:
         run = session.Session(report, tmp, jobs=1, full=False)
         run.check("sim", builds.GCC, "parts", [sys.executable, "-B", "-c", STALLED_SCRIPT,
-                                               os.path.join(builds.ROOT, "tests/integration")])
+                                               os.path.join(builds.ROOT, "tests/integration/lib")])
         run.close()
     text = report.results[0].text
     report.write_summary(["sim"])

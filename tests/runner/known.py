@@ -2,7 +2,7 @@
 """Reads tests/known_failures.txt, and tells its failures from all others in a check's output.
 
 A script gets its entries with the key `sometimes` in its environment, and plays such a part until
-its share of failures is judged (tests/integration/shares.py).
+its share of failures is judged (tests/integration/lib/shares.py).
 """
 
 import configparser

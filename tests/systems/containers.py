@@ -3,7 +3,7 @@
 
 A Root is a directory in which single commands run, with the host's network. A Host is booted with
 systemd, has a network of its own, and discards its changes. Importing this module makes
-tests/integration importable.
+tests/integration/lib importable.
 """
 
 import contextlib
@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration/lib"))
 
 import vsrun  # noqa: E402
 

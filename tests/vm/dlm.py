@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/lib"))
 import isolate    # pylint: disable=wrong-import-position
 import netns      # pylint: disable=wrong-import-position
 from checks import Failed  # pylint: disable=wrong-import-position

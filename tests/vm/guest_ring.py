@@ -6,7 +6,7 @@ import re
 import signal
 import time
 
-from vmtest import HERE, Failed  # first, because it puts tests/integration on the import path
+from vmtest import HERE, Failed  # first, because it puts tests/integration/lib on the import path
 import netns
 import vscheck
 from checks import Unsafe

@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(TESTS / "integration"), str(TESTS / "integration" / "disk")]
+sys.path[:0] = [str(TESTS / "integration" / "lib"), str(TESTS / "integration" / "disk")]
 import disk_site as manual  # noqa: E402
 import isolate  # noqa: E402
 from checks import expect_equal  # noqa: E402

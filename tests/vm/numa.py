@@ -8,7 +8,7 @@ import re
 import signal
 import time
 
-import vmtest  # noqa: F401 (it puts tests/integration on the import path)
+import vmtest  # noqa: F401 (it puts tests/integration/lib on the import path)
 import netns
 import vsrun
 from checks import expect

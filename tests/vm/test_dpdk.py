@@ -15,7 +15,7 @@ import vmtest
 from guest_ring import INTERRUPTS, NODES, Ring
 from vmtest import Failed
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/lib"))
 import netns      # pylint: disable=wrong-import-position
 import polltrace  # pylint: disable=wrong-import-position
 

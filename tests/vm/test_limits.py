@@ -15,7 +15,7 @@ import shlex
 import signal
 import time
 
-import vmtest  # first, because it puts tests/integration on the import path
+import vmtest  # first, because it puts tests/integration/lib on the import path
 import guest
 import netns
 import numa

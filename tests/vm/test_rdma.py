@@ -37,7 +37,7 @@ from rdma_ring import (HOP_ROUNDS, Patient, Ring, add_fabric, address, ended_wel
                        perftest, resources)
 from vmtest import Failed, NotRun
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/lib"))
 import netns      # pylint: disable=wrong-import-position
 import vsrun      # pylint: disable=wrong-import-position
 

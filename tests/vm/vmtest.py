@@ -14,7 +14,7 @@ import sys
 import guest
 import leftovers
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/lib"))
 import checks  # noqa: E402
 from checks import EXIT_NOT_RUN as NOT_RUN, Failed, NotRun  # noqa: E402, F401 (for the scripts)
 

@@ -44,7 +44,7 @@ def client(bed: Testbed, host: int, *argv: object) -> Iterator[None]:
 
 @contextmanager
 def idle_handles(bed: Testbed, count: int) -> Iterator[None]:
-    with client(bed, 1, sys.executable, ROOT / "tests/integration/cpgcall.py", "hold", count):
+    with client(bed, 1, sys.executable, ROOT / "tests/integration/lib/cpgcall.py", "hold", count):
         yield
 
 

@@ -20,7 +20,7 @@ import hot_ring
 import netns
 import vsrun
 
-CALL = os.path.join(harness.FOLDER, "cpgcall.py")
+CALL = os.path.join(harness.LIB, "cpgcall.py")
 POOL = "/proc/sys/vm/nr_hugepages"
 COMPACT = "/proc/sys/vm/compact_memory"
 MAP_HUGETLB = 0x40000

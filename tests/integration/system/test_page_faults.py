@@ -140,7 +140,7 @@ def one_node(args, idle, budget_mib, prefix=()):
 
 def hold(cluster, count):
     """A process with so many handles of libcpg."""
-    holder = cluster.popen(1, [sys.executable, f"{harness.FOLDER}/cpgcall.py", "hold", str(count)],
+    holder = cluster.popen(1, [sys.executable, f"{harness.LIB}/cpgcall.py", "hold", str(count)],
                            cluster.nodes[1].kind.load_env(), stdin=subprocess.PIPE,
                            stdout=subprocess.PIPE, text=True)
     expect_equal(f"the holder of {count} handles", holder.stdout.readline(), "ready\n")

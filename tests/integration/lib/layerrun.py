@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "apps", "examples"))
+sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "apps", "examples"))
 sys.dont_write_bytecode = sys.pycache_prefix is None
 
 from console import Console  # noqa: E402

@@ -11,7 +11,7 @@ import os
 
 import netns
 
-DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "conf")
+DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../data/conf")
 # The files leave the key, the log and the state at their default paths. They also allow a daemon to
 # leave its control group, so it must not see the machine's.
 OWN = ("/etc/corosync", "/var/log/corosync", "/var/lib/corosync", "/sys/fs/cgroup")

@@ -21,7 +21,7 @@ GROUP_SHOWN = 'Zürich台帳<script>alert("\\")</script>??'
 SLOW_READERS = "ipc {\n\tclient_patience: 600000\n\tclient_backlog: 16\n}\n"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 SAMPLE = re.compile(r"^(coronet_\w+(?:\{.*\})?) (\S+)$", re.M)
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(f"{__file__}/../../../..")
 NAME = b'<b>"\\\xe9'  # the last byte is no UTF-8
 NAME_SHOWN = '<b>"\\?'
 

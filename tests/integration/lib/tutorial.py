@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from checks import expect, expect_equal
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "tutorial.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "tutorial.md"
 BLOCK = re.compile(r"(?:\*\*([\w.]+)\*\*:\n\n)?```(\w+)\n(.*?)```", re.S)
 MARK = "-- step done --"
 # Bash reports the end of a background job whenever it notices.

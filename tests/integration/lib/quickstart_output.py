@@ -4,7 +4,7 @@
 import os
 import re
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(f"{__file__}/../../../..")
 # Timeouts for a run that hangs [s].
 RUN_SECONDS = 180
 

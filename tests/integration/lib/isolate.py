@@ -33,7 +33,7 @@ MS_PRIVATE = 0x40000
 PR_SET_PDEATHSIG = 1
 SIOCSIFFLAGS = 0x8914
 IFF_UP = 1
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
+ROOT = os.path.realpath(f"{__file__}/../../../..")
 
 libc = ctypes.CDLL(None, use_errno=True)
 

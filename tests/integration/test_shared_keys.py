@@ -140,7 +140,7 @@ def quorum(args):
     return text.strip()
 
 
-def lock_in_halves(r, cause):
+def lock_in_halves(r, cause, record):
     """Neither half of a pair takes a lock, and the whole pair gives it once."""
     r.start()
     r.wait_ring([1, 2])
@@ -151,7 +151,7 @@ def lock_in_halves(r, cause):
         expect_kept(f"the lock of node {i} alone", r.must(i, "swap", "shared.leader", "-", i),
                     ACCESS)
         r.wait_log(i, f"A change of a shared key was refused: {cause}")
-        expect("a record of the daemons", r.must(i, "set", RECORD, "1,2 orders"), OK)
+        expect("a record of the daemons", r.must(i, "set", RECORD, "1,2 orders"), record)
     r.merge()
     r.wait_ring([1, 2])
     expect("the locks", [r.must(i, "swap", "shared.leader", "-", i) for i in (1, 2)], [OK, EXIST])
@@ -161,13 +161,13 @@ def lock_in_halves(r, cause):
 def pair(args):
     """With two_node both halves have quorum."""
     with Ring(args, 2, extra=QUORUM.replace("}", "\ttwo_node: 1\n}")) as r:
-        return lock_in_halves(r, "the missing nodes could have quorum")
+        return lock_in_halves(r, "the missing nodes could have quorum", OK)
 
 
 def no_provider(args):
     """Without a provider every ring has quorum."""
     with Ring(args, 2) as r:
-        return lock_in_halves(r, "without a quorum provider")
+        return lock_in_halves(r, "without a quorum provider", ACCESS)
 
 
 def mixed(args):

@@ -374,6 +374,7 @@ static void update_access(struct cn_keys *k)
 {
 	if (check_ring(k) == 0) {
 		cn_keys_log_durability(k);
+		k->has_confirmed |= cn_keys_votes(k).access == CN_KEYS_ALL;
 	}
 	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
 		int rc = p->stage == STAGE_SENT ? -EAGAIN : may_write(k, p->needed);

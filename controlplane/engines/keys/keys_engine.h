@@ -73,6 +73,7 @@ struct cn_keys {
 	bool alike;   /**< every member has these keys, and they are equal */
 	bool logged_unlike;
 	bool mark_sent;
+	bool has_confirmed; /**< a ring has confirmed since the start: an empty table is no loss */
 	uint64_t logged_refusal_in; /**< the ring of the last cn_keys_log_refusal() */
 
 	/* Synchronisation; see keys_sync.c. */

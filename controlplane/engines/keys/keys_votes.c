@@ -5,7 +5,8 @@
  *
  * A program's key changes only in a ring that confirms. Otherwise both halves of a pair could win
  * one lock, and their merge would erase one of the wins. The daemons' records of durable groups
- * need only quorum: they are no locks, and a record that a merge drops is written again.
+ * need only quorum: they are no locks, and a record that a merge drops is written again. But a
+ * record raises the version, so it waits where it could make outdated keys win a merge.
  */
 #include "controlplane/engines/group_key.h"
 #include "controlplane/engines/host_log.h"
@@ -21,8 +22,8 @@ static bool has_provider(const struct cn_keys *k)
 	return cn_map_u32(k->host->keys, CN_KEY_CONTESTED, UINT32_MAX) != UINT32_MAX;
 }
 
-/** Without a provider each listed node has one vote. Half of them may write records, because
- * they include a node of every majority. Without a nodelist, no ring knows who is missing. */
+/** Without a provider each listed node has one vote, and a record needs them all: a missing node
+ * may be the only one with the newest keys. Without a nodelist, no ring knows who is missing. */
 static struct cn_keys_votes count_nodelist(const struct cn_keys *k)
 {
 	struct cn_map *map = k->host->keys;
@@ -44,12 +45,15 @@ static struct cn_keys_votes count_nodelist(const struct cn_keys *k)
 			.access = CN_KEYS_RECORDS, .own = 1, .members = k->n_members};
 	}
 	v.spare = v.members - CN_MIN(v.members, listed / 2 + 1);
-	if (v.members == listed) {
-		v.access = CN_KEYS_ALL;
-	} else {
-		v.access = 2 * v.members >= listed ? CN_KEYS_RECORDS : CN_KEYS_NONE;
-	}
+	v.access = v.members == listed ? CN_KEYS_ALL : CN_KEYS_NONE;
 	return v;
+}
+
+/** A table without a version may stand for a lost file. A record would make it win the merge, and
+ * erase the keys of the missing nodes. */
+static enum cn_keys_access contested_access(const struct cn_keys *k)
+{
+	return k->table.version.ring_seq != 0 || k->has_confirmed ? CN_KEYS_RECORDS : CN_KEYS_NONE;
 }
 
 struct cn_keys_votes cn_keys_votes(const struct cn_keys *k)
@@ -59,8 +63,9 @@ struct cn_keys_votes cn_keys_votes(const struct cn_keys *k)
 	if (!has_provider(k)) {
 		return count_nodelist(k);
 	}
-	return (struct cn_keys_votes){
-		.access = cn_map_u32(map, CN_KEY_CONTESTED, 1) != 0 ? CN_KEYS_RECORDS : CN_KEYS_ALL,
+	return (struct cn_keys_votes){.access = cn_map_u32(map, CN_KEY_CONTESTED, 1) != 0
+							? contested_access(k)
+							: CN_KEYS_ALL,
 		.own = cn_map_u32(map, CN_KEY_OWN_VOTES, 0),
 		.members = cn_map_u32(map, CN_KEY_MEMBER_VOTES, 0),
 		.spare = cn_map_u32(map, CN_KEY_SPARE_VOTES, 0)};

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistd.h>
 /* cmocka.h needs the headers above. */
 #include <cmocka.h>
 
@@ -109,15 +110,44 @@ static void write__four_nodes_and_a_device__needs_three(void **state)
 	assert_int_equal(set(1, "shared.b"), -EACCES);
 }
 
-static void write__no_provider__needs_all_and_records_half(void **state)
+static void write__no_provider__needs_all(void **state)
 {
 	(void)state;
 	start(3, NULL);
 	split_after(2);
 	assert_int_equal(set(1, "shared.a"), -EACCES);
 	assert_non_null(strstr(bed_log(1), "provider: corosync_votequorum"));
-	assert_int_equal(set(1, RECORD), 0);
-	assert_int_equal(set(3, RECORD), -EACCES);
+	assert_int_equal(set(1, RECORD), -EACCES);
+	bed_together();
+	assert_int_equal(set(3, RECORD), 0);
+}
+
+static void record__half_of_a_pair_has_lost_its_file__the_other_keeps_its_keys(void **state)
+{
+	(void)state;
+	start(2, &(struct cn_vote_conf){.two_node = true});
+	bed_stop(2);
+	assert_int_equal(unlink(bed_file(2)), 0);
+	bed_start(2);
+	split_after(1);
+	assert_true(bed_quorate(2));
+	assert_int_equal(set(2, RECORD), -EACCES);
+	bed_together();
+	assert_non_null(bed_get(2, "shared.first"));
+	split_after(1);
+	assert_int_equal(set(2, RECORD), 0);
+}
+
+static void record__the_whole_pair_had_no_keys__a_half_writes_it(void **state)
+{
+	(void)state;
+	bed_open(2);
+	bed_quorum(&(struct cn_vote_conf){.two_node = true});
+	bed_start(1);
+	bed_start(2);
+	bed_together();
+	split_after(1);
+	assert_int_equal(set(2, RECORD), 0);
 }
 
 static void write__no_provider_and_no_nodelist__only_records(void **state)
@@ -150,7 +180,9 @@ int main(void)
 		CASE(write__refused_twice__logged_once),
 		CASE(write__under_way_when_a_pair_splits__refused),
 		CASE(write__four_nodes_and_a_device__needs_three),
-		CASE(write__no_provider__needs_all_and_records_half),
+		CASE(write__no_provider__needs_all),
+		CASE(record__half_of_a_pair_has_lost_its_file__the_other_keeps_its_keys),
+		CASE(record__the_whole_pair_had_no_keys__a_half_writes_it),
 		CASE(write__a_member_sends_no_synced__the_own_disk_decides),
 		CASE(write__no_provider_and_no_nodelist__only_records),
 	};

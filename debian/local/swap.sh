@@ -38,7 +38,7 @@ drop_outdated()
 }
 
 # Corosync's postrm runs `rm -rf /var/lib/corosync`, which then removes only a link. A mount point
-# stays, as does a link that the administrator has made; coronetd copies the state from there.
+# stays, as does a link that the administrator has made; coronetd finds the state there.
 protect()
 {
 	divert --add

@@ -125,16 +125,30 @@ def back_over_the_link(args):
         h.resumes(ring)
 
 
-def container(args, command=("mount", "--bind")):
-    """Only /var/lib/corosync is a volume."""
-    with Host(args) as h:
+def container(args, command=("mount", "--bind"), **variables):
+    """Only /var/lib/corosync is a volume. A package or systemd has made an empty directory."""
+    with Host(args, **variables) as h:
+        h.path("/var/lib/coronet").mkdir()
         if command[0] == "mount":
             h.path("/var/lib/corosync").mkdir()
         h.run(1, [*command, h.nodes[1].state_dir, "/var/lib/corosync"])
         ring = h.up()
         h.paint()
         h.stop()
-        shutil.rmtree(h.path("/var/lib/coronet"), ignore_errors=True)
+        shutil.rmtree(h.path("/var/lib/coronet"))
+        h.resumes(ring)
+
+
+def second_volume(args):
+    """The state moves to a volume at /var/lib/coronet, and stays once it has a ring id there."""
+    with Host(args) as h:
+        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir old new coronet; ln -s old corosync; "
+                  "mount --bind new coronet"])
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.run(1, ["sh", "-ec", "cd /var/lib; umount coronet; mv -T new coronet"])
+        expect(h.path("/var/lib/coronet/shared_keys_1").exists(), "the new volume is unused")
         h.resumes(ring)
 
 
@@ -178,6 +192,9 @@ if __name__ == "__main__":
         ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
         ("purge, by hand", purge), ("back and forth", back_and_forth), ("container", container),
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
+        ("container with the unit",
+         lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
+        ("second volume", second_volume),
         ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -48,7 +48,7 @@ static void choose_builtin(const struct cn_conf_env *e, const char *old, char re
 {
 	const bool is_corosyncs = e->root && e->runtime_dir == NULL;
 
-	if (is_corosyncs ? e->mounts_corosync_state : !is_volatile(e, old)) {
+	if (!is_corosyncs && !is_volatile(e, old)) {
 		(void)snprintf(ret, TEXT_MAX, "%s", old);
 		return;
 	}
@@ -86,6 +86,7 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 	char old[TEXT_MAX] = CN_CONF_COROSYNC_STATE_DIR;
 	char builtin[TEXT_MAX];
 	char passed[TEXT_MAX];
+	const char *dir;
 	int err;
 
 	if (c->system.state_dir != NULL) {
@@ -97,7 +98,11 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 	}
 	choose_builtin(e, old, builtin);
 	choose_passed(e, old, passed);
-	err = cn_conf_string(&c->state_dir, passed[0] != '\0' ? passed : builtin);
+	dir = passed[0] != '\0' ? passed : builtin;
+	if (e->mounts_corosync_state && strcmp(dir, CN_CONF_STATE_DIR) == 0) {
+		dir = CN_CONF_COROSYNC_STATE_DIR;
+	}
+	err = cn_conf_string(&c->state_dir, dir);
 	if (err == 0 && strcmp(c->state_dir, CN_CONF_STATE_DIR) == 0) {
 		c->corosync_state_dir = CN_CONF_COROSYNC_STATE_DIR;
 	}

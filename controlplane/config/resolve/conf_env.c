@@ -9,6 +9,7 @@
 #include "rings/base/integer.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -258,15 +259,47 @@ int cn_conf_env_nodeid(const char *text, uint32_t *ret)
 	return 0;
 }
 
-static bool mounts_corosync_state(void)
+static bool is_mount_or_link(const char *path)
 {
 	struct statx st;
 
-	return access(CN_CONF_STATE_DIR, F_OK) != 0 &&
-	       access(CN_CONF_COROSYNC_STATE_DIR, F_OK) == 0 &&
-	       statx(AT_FDCWD, CN_CONF_COROSYNC_STATE_DIR, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) ==
-		       0 &&
+	return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) == 0 &&
 	       (S_ISLNK(st.stx_mode) || (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
+}
+
+static bool is_same_directory(const char *one, const char *other)
+{
+	struct stat a;
+	struct stat b;
+
+	return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+	       a.st_ino == b.st_ino;
+}
+
+static bool has_ring_id(const char *path)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *entry;
+	bool found = false;
+
+	if (dir == NULL) {
+		return false;
+	}
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this call's own
+	while (!found && (entry = readdir(dir)) != NULL) {
+		found = strncmp(entry->d_name, "ringid_", strlen("ringid_")) == 0;
+	}
+	(void)closedir(dir);
+	return found;
+}
+
+/** The package coronet-corosync links Corosync's directory to ours, which is no volume. */
+static bool mounts_corosync_state(void)
+{
+	return is_mount_or_link(CN_CONF_COROSYNC_STATE_DIR) &&
+	       access(CN_CONF_COROSYNC_STATE_DIR, W_OK) == 0 &&
+	       !is_same_directory(CN_CONF_COROSYNC_STATE_DIR, CN_CONF_STATE_DIR) &&
+	       !is_mount_or_link(CN_CONF_STATE_DIR) && !has_ring_id(CN_CONF_STATE_DIR);
 }
 
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)

@@ -31,8 +31,8 @@ struct cn_conf_env {
 	bool is_embedded;        /**< the node runs in an application */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
-	/** Corosync's state directory is a mount point, and ours does not exist. So it is a
-	 * container's volume, and any other place would end with the container. */
+	/** Corosync's state directory is a mount point or a link; ours is neither, and has no ring
+	 * id. So the former may be a container's volume, and ours would end with the container. */
 	bool mounts_corosync_state;
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
 	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */

@@ -100,7 +100,7 @@ static enum cn_exit_status make_directories(struct daemon *d)
 		return CN_EXIT_PIDFILE;
 	}
 	rc = cn_durable_file_directory(d->loaded.conf.state_dir);
-	if (rc != 0) {
+	if (rc != 0 && !d->loaded.conf.may_stay_in_former) {
 		(void)fprintf(stderr,
 			"coronetd: state directory %s: %s" CN_CONF_STATE_DIR_REMEDY "\n",
 			d->loaded.conf.state_dir, strerrordesc_np(-rc));
@@ -189,7 +189,9 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Initializing transport.");
 	}
 	cc.follows_crash = cn_daemonize_follows_crash();
-	status = cn_control_open(&cc, &control, errbuf, errlen);
+	status = cn_control_settle_state(&d->loaded.conf, errbuf, errlen)
+			 ? cn_control_open(&cc, &control, errbuf, errlen)
+			 : CN_EXIT_STATE_DIR;
 	if (status == CN_EXIT_OK) {
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();

@@ -214,6 +214,7 @@ struct cn_conf {
 	char *state_dir; /**< directory for ring id files; always set */
 	/** Defaults under which the node may have run before; NULL if system.state_dir is set. */
 	char *former_state_dirs[2];
+	bool may_stay_in_former; /**< state_dir is a default, which nobody has asked for */
 	/** Where Corosync's files are taken from and copied back to; static. NULL: nowhere. */
 	const char *corosync_state_dir;
 	struct cn_conf_totem totem;

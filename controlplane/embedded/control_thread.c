@@ -92,14 +92,14 @@ static cs_error_t load(struct cn_control_thread *t)
 	return rc == 0 ? CS_OK : CS_ERR_INVALID_PARAM;
 }
 
-static bool make_directory(
-	struct cn_control_thread *t, const char *what, const char *path, const char *remedy)
+static bool make_runtime_directory(struct cn_control_thread *t)
 {
+	const char *path = t->options.runtime_dir;
 	int rc = path != NULL ? cn_durable_file_directory(path) : 0;
 
 	if (rc != 0) {
-		(void)snprintf(t->error, sizeof t->error, "%s directory %s: %s%s", what, path,
-			strerrordesc_np(-rc), remedy);
+		(void)snprintf(t->error, sizeof t->error, "runtime directory %s: %s", path,
+			strerrordesc_np(-rc));
 	}
 	return rc == 0;
 }
@@ -118,8 +118,8 @@ static cs_error_t build(struct cn_control_thread *t, struct cn_control **ret)
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
 		VERSION " (embedded)", t->loaded.conf.nodes[t->loaded.conf.local].nodeid,
 		t->loaded.conf.file);
-	if (!make_directory(t, "runtime", t->options.runtime_dir, "") ||
-		!make_directory(t, "state", t->loaded.conf.state_dir, CN_CONF_STATE_DIR_REMEDY) ||
+	if (!make_runtime_directory(t) ||
+		!cn_control_settle_state(&t->loaded.conf, t->error, sizeof t->error) ||
 		cn_control_open(&cc, ret, t->error, sizeof t->error) != CN_EXIT_OK) {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "%s", t->error);
 		return CS_ERR_INIT;

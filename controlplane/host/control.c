@@ -486,9 +486,7 @@ static enum cn_exit_status open_control(
 	c->server_epfd = -1;
 	c->signal_fd = -1;
 	c->grow_at = CN_NEVER;
-	status = cn_control_import_state(conf->conf, errbuf, errlen)
-			 ? cn_control_parts_open(c, errbuf, errlen)
-			 : CN_EXIT_STATE_DIR;
+	status = cn_control_parts_open(c, errbuf, errlen);
 	if (status != CN_EXIT_OK) {
 		cn_control_close(c);
 		return status;

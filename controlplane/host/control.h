@@ -17,7 +17,18 @@ struct cn_control;
 struct cn_core;
 
 /**
- * Builds both planes. Logging has been started.
+ * Creates the state directory, and takes over the state of a run in another one. If a default that
+ * the node has never used cannot take it, conf->state_dir becomes the directory of the last run: a
+ * full or read-only disk must not stop a node that ran before its upgrade.
+ *
+ * @param errbuf [errlen] the cause of a failure
+ * @return false: the node cannot start
+ * @role control, at start
+ */
+CN_MUST_CHECK bool cn_control_settle_state(struct cn_conf *conf, char *errbuf, size_t errlen);
+
+/**
+ * Builds both planes. Logging has been started, and the state is settled.
  *
  * @param ret    the loop; NULL on failure
  * @param errbuf [errlen] what was not available, on failure

@@ -6,22 +6,44 @@
 #include "controlplane/host/control_internal.h"
 
 #include "controlplane/engines/ring_storage.h"
+#include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
+#include "controlplane/storage/durable_file.h"
 #include "controlplane/storage/state_import.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-bool cn_control_import_state(const struct cn_conf *conf, char *errbuf, size_t errlen)
+/** The directories in which a node may have run before. */
+#define N_SOURCES 3u
+
+/** A node that has moved would find outdated keys and ring ids in a former directory. */
+static bool may_stay(const struct cn_conf *conf)
 {
-	const char *const sources[] = {
-		conf->corosync_state_dir, conf->former_state_dirs[0], conf->former_state_dirs[1]};
+	return conf->may_stay_in_former &&
+	       cn_state_import_is_unused(conf->state_dir, conf->nodes[conf->local].nodeid);
+}
+
+/** Creates the state directory, and copies into it. @return false, and errbuf says why */
+static bool import_state(const struct cn_conf *conf, const char *const sources[N_SOURCES],
+	char *errbuf, size_t errlen)
+{
 	const uint32_t node = conf->nodes[conf->local].nodeid;
+	int rc = cn_durable_file_directory(conf->state_dir);
 
-	for (size_t i = 0; i < CN_ARRAY_LEN(sources); i++) {
-		int rc =
-			sources[i] != NULL ? cn_state_import(sources[i], conf->state_dir, node) : 0;
-
+	if (rc == 0 && may_stay(conf) && access(conf->state_dir, W_OK) != 0) {
+		rc = -errno;
+	}
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "state directory %s: %s" CN_CONF_STATE_DIR_REMEDY,
+			conf->state_dir, strerrordesc_np(-rc));
+		return false;
+	}
+	for (size_t i = 0; i < N_SOURCES; i++) {
+		rc = sources[i] != NULL ? cn_state_import(sources[i], conf->state_dir, node) : 0;
 		if (rc < 0) {
 			(void)snprintf(errbuf, errlen, "the state in %s cannot be copied to %s: %s",
 				sources[i], conf->state_dir, strerrordesc_np(-rc));
@@ -32,6 +54,48 @@ bool cn_control_import_state(const struct cn_conf *conf, char *errbuf, size_t er
 				conf->state_dir);
 		}
 	}
+	return true;
+}
+
+/** @return the source with the highest ring id; if none has one, the first former directory */
+static const char *last_used(const struct cn_conf *conf, const char *const sources[N_SOURCES])
+{
+	const char *last = conf->former_state_dirs[0];
+	uint64_t highest = 0;
+
+	for (size_t i = 0; i < N_SOURCES; i++) {
+		const uint64_t seq = sources[i] != NULL ? cn_state_import_ring_seq(sources[i],
+								  conf->nodes[conf->local].nodeid)
+							: 0;
+
+		if (seq > highest) {
+			highest = seq;
+			last = sources[i];
+		}
+	}
+	return last;
+}
+
+bool cn_control_settle_state(struct cn_conf *conf, char *errbuf, size_t errlen)
+{
+	const char *const sources[N_SOURCES] = {
+		conf->corosync_state_dir, conf->former_state_dirs[0], conf->former_state_dirs[1]};
+
+	if (import_state(conf, sources, errbuf, errlen)) {
+		return true;
+	}
+	char *last = may_stay(conf) ? strdup(last_used(conf, sources)) : NULL;
+	if (last == NULL || cn_durable_file_directory(last) != 0) {
+		free(last);
+		return false;
+	}
+	cn_log(CN_LOG_MAIN, LOG_WARNING,
+		"The state stays in %s, where a reboot or a purge may delete it: %s.", last,
+		errbuf);
+	errbuf[0] = '\0';
+	free(conf->state_dir);
+	conf->state_dir = last;
+	conf->corosync_state_dir = NULL;
 	return true;
 }
 

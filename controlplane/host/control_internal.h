@@ -200,9 +200,6 @@ void cn_control_stats_close(struct cn_control *c);
 
 /** Writes the flight recorders, and logs it. @role control */
 void cn_control_blackbox(struct cn_control *c);
-/** Takes over the state of a run in another directory. @return false, and errbuf says why.
- * @role control, at start */
-bool cn_control_import_state(const struct cn_conf *conf, char *errbuf, size_t errlen);
 /** Gives membership what has become of the ring number's write. @role control */
 void cn_control_ring_id_poll(struct cn_control *c);
 /** Reports log files and dumps that fail. To be called once a second. @role control */

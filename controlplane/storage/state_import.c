@@ -149,6 +149,22 @@ static int transfer(const char *from, const char *to, uint32_t nodeid, bool is_f
 	return rc;
 }
 
+uint64_t cn_state_import_ring_seq(const char *dir, uint32_t nodeid)
+{
+	char path[PATH_MAX + 32];
+
+	(void)snprintf(path, sizeof path, "%s/ringid_%u", dir, nodeid);
+	return read_number(AT_FDCWD, path);
+}
+
+bool cn_state_import_is_unused(const char *dir, uint32_t nodeid)
+{
+	char path[PATH_MAX + 32];
+
+	(void)snprintf(path, sizeof path, "%s/ringid_%u", dir, nodeid);
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 int cn_state_import(const char *from, const char *to, uint32_t nodeid)
 {
 	return transfer(from, to, nodeid, false);

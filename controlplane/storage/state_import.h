@@ -8,7 +8,14 @@
 
 #include "rings/base/bits.h"
 
+#include <stdbool.h>
 #include <stdint.h>
+
+/** @return the number of the node's last ring in a directory; 0 if none can be read. @role any */
+uint64_t cn_state_import_ring_seq(const char *dir, uint32_t nodeid);
+
+/** @return true if the directory is known to have no ring id of the node. @role any */
+bool cn_state_import_is_unused(const char *dir, uint32_t nodeid);
 
 /**
  * If `from` has a higher ring id of the node than `to`, copies it, the count of starts if that is

@@ -152,6 +152,24 @@ def second_volume(args):
         h.resumes(ring)
 
 
+def full_disk(args):
+    """The first start finds no room for its copies. A later one takes what has changed since."""
+    with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
+        h.run(1, ["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", "/var/lib"])
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.run(1, ["cp", "/dev/zero", "/var/lib/fill"], check=False)
+        h.kind.variables = {"STATE_DIRECTORY": unit_directory(args)}
+        ring = h.resumes(ring)
+        h.wait_log(1, "The state stays in /var/lib/corosync")
+        h.path("/var/lib/fill").unlink()
+        vsrun.wait_for(lambda: h.must(1, "set", "shared.colour", "green") == OK, 60, "no write")
+        h.stop()
+        ring = h.resumes(ring, b"green".hex())
+        expect(h.ring_id("/var/lib/coronet") >= ring, "the state has not moved")
+
+
 def package_swap(args):
     """The scripts of coronet-corosync meet a link to the keys, and a newer but lower ring id."""
     script = Path(__file__).parents[2] / "debian/local/swap.sh"
@@ -194,7 +212,7 @@ if __name__ == "__main__":
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
         ("container with the unit",
          lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
-        ("second volume", second_volume),
+        ("second volume", second_volume), ("full disk", full_disk),
         ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -102,6 +102,10 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 	if (e->mounts_corosync_state && strcmp(dir, CN_CONF_STATE_DIR) == 0) {
 		dir = CN_CONF_COROSYNC_STATE_DIR;
 	}
+	/* A daemon whose unit names a directory of its own must not run without that. */
+	c->may_stay_in_former =
+		strcmp(dir, old) != 0 &&
+		(e->is_embedded || dir != passed || strcmp(dir, CN_CONF_STATE_DIR) == 0);
 	err = cn_conf_string(&c->state_dir, dir);
 	if (err == 0 && strcmp(c->state_dir, CN_CONF_STATE_DIR) == 0) {
 		c->corosync_state_dir = CN_CONF_COROSYNC_STATE_DIR;

@@ -8,7 +8,8 @@
 
 #include "controlplane/config/apply/conf_job.h"
 
-/** Sets state_dir, former_state_dirs and corosync_state_dir. @return 0; -ENOMEM. @role any */
+/** Sets state_dir, former_state_dirs, may_stay_in_former and corosync_state_dir.
+ * @return 0; -ENOMEM. @role any */
 CN_MUST_CHECK int cn_conf_state_dir_apply(struct cn_conf_job *j);
 
 #endif

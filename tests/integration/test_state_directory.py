@@ -205,6 +205,26 @@ def reboot(args, is_embedded=True, **variables):
         return re.search(r"Copied the state in \S+ to (\S+)\.", h.log_text(1))[1]
 
 
+def read_only(args):
+    """Root's embedded node under ProtectSystem=strict: without a StateDirectory, with one and a
+    reboot, and at last unconfined."""
+    with Host(args, CORONET_RUNTIME_DIR="/run/orders") as h:
+        h.kind.daemon = os.path.join(args.build, "tests", "integration", "embedded_node")
+        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir orders; mount -t tmpfs tmpfs orders; "
+                  "mount -o remount,bind,ro /var/lib"])
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.kind.variables["STATE_DIRECTORY"] = "/var/lib/orders"
+        ring = h.resumes(ring)
+        h.stop()
+        shutil.rmtree(h.path("/run/orders"))
+        ring = h.resumes(ring)
+        h.stop()
+        h.run(1, ["mount", "-o", "remount,bind,rw", "/var/lib"])
+        h.resumes(ring)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [
         ("purge, by the unit", lambda args: purge(args, STATE_DIRECTORY=unit_directory(args))),
@@ -215,4 +235,5 @@ if __name__ == "__main__":
         ("second volume", second_volume), ("full disk", full_disk),
         ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
+        ("read-only /var/lib", read_only),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -66,7 +66,7 @@ static void choose_builtin(const struct cn_conf_env *e, const char *old, char re
  * may restore them from a backup. So its node goes there only for lack of another lasting place. */
 static void choose_passed(const struct cn_conf_env *e, const char *old, char ret[TEXT_MAX])
 {
-	const bool is_used = !e->is_embedded || (!e->root && is_volatile(e, old));
+	const bool is_used = !e->is_embedded || is_volatile(e, old);
 	const int len = is_used && e->state_dirs != NULL ? (int)strcspn(e->state_dirs, ":") : 0;
 
 	ret[0] = '\0';
@@ -86,7 +86,6 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 	char old[TEXT_MAX] = CN_CONF_COROSYNC_STATE_DIR;
 	char builtin[TEXT_MAX];
 	char passed[TEXT_MAX];
-	const char *dir;
 	int err;
 
 	if (c->system.state_dir != NULL) {
@@ -98,7 +97,12 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 	}
 	choose_builtin(e, old, builtin);
 	choose_passed(e, old, passed);
-	dir = passed[0] != '\0' ? passed : builtin;
+	/* Root's embedded node has a lasting place of its own, unless that is read-only. */
+	const bool is_passed =
+		passed[0] != '\0' && (!e->is_embedded || !e->root || e->has_read_only_state);
+	const char *dir = is_passed ? passed : builtin;
+	const char *other = is_passed || passed[0] == '\0' ? builtin : passed;
+
 	if (e->mounts_corosync_state && strcmp(dir, CN_CONF_STATE_DIR) == 0) {
 		dir = CN_CONF_COROSYNC_STATE_DIR;
 	}
@@ -111,5 +115,5 @@ int cn_conf_state_dir_apply(struct cn_conf_job *j)
 		c->corosync_state_dir = CN_CONF_COROSYNC_STATE_DIR;
 	}
 	err = err != 0 ? err : cn_conf_string(&c->former_state_dirs[0], old);
-	return err != 0 ? err : cn_conf_string(&c->former_state_dirs[1], builtin);
+	return err != 0 ? err : cn_conf_string(&c->former_state_dirs[1], other);
 }

@@ -302,6 +302,13 @@ static bool mounts_corosync_state(void)
 	       !is_mount_or_link(CN_CONF_STATE_DIR) && !has_ring_id(CN_CONF_STATE_DIR);
 }
 
+static bool has_read_only_state(void)
+{
+	const char *dir = access(CN_CONF_STATE_DIR, F_OK) == 0 ? CN_CONF_STATE_DIR : "/var/lib";
+
+	return access(dir, W_OK) != 0 && errno == EROFS;
+}
+
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 {
 	struct host *h = calloc(1, sizeof *h);
@@ -315,6 +322,7 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 		.state_home = secure_getenv("XDG_STATE_HOME"),
 		.home = secure_getenv("HOME"),
 		.mounts_corosync_state = mounts_corosync_state(),
+		.has_read_only_state = has_read_only_state(),
 		.resolve = sys_resolve,
 		.reverse = sys_reverse,
 		.user = sys_user,

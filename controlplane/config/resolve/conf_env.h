@@ -34,6 +34,8 @@ struct cn_conf_env {
 	/** Corosync's state directory is a mount point or a link; ours is neither, and has no ring
 	 * id. So the former may be a container's volume, and ours would end with the container. */
 	bool mounts_corosync_state;
+	/** CN_CONF_STATE_DIR lies on a read-only mount, as under ProtectSystem=strict. */
+	bool has_read_only_state;
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
 	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */
 	size_t n_addrs;

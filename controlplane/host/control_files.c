@@ -78,8 +78,9 @@ static const char *last_used(const struct cn_conf *conf, const char *const sourc
 
 bool cn_control_settle_state(struct cn_conf *conf, char *errbuf, size_t errlen)
 {
+	/* Our own comes first: Corosync's may have a copy of its ring id, but not its keys. */
 	const char *const sources[N_SOURCES] = {
-		conf->corosync_state_dir, conf->former_state_dirs[0], conf->former_state_dirs[1]};
+		conf->former_state_dirs[1], conf->corosync_state_dir, conf->former_state_dirs[0]};
 
 	if (import_state(conf, sources, errbuf, errlen)) {
 		return true;

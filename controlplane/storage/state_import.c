@@ -33,16 +33,21 @@ static uint64_t read_number(int dir, const char *name)
 	return n == sizeof id ? id : 0;
 }
 
+/** The copy keeps the file's time, or it would pass for newer than that of the next source. */
 static int write_temp(int in, int to)
 {
 	int out = openat(to, TEMP, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	ssize_t n = 1;
+	struct stat st;
 
 	if (out < 0) {
 		return -errno;
 	}
 	while (n > 0) {
 		n = sendfile(out, in, NULL, CHUNK);
+	}
+	if (n == 0 && fstat(in, &st) == 0) {
+		(void)futimens(out, (const struct timespec[]){st.st_atim, st.st_mtim});
 	}
 	int rc = n == 0 && fsync(out) == 0 ? 0 : -errno;
 	(void)close(out);

@@ -152,6 +152,22 @@ def second_volume(args):
         h.resumes(ring)
 
 
+def other_directory(args, returns=False):
+    """Two former directories have a ring id. Corosync's has no keys, or after a return there the
+    newer ones."""
+    with Host(args) as h:
+        ring = h.up()
+        h.paint("green" if returns else "blue")
+        h.stop()
+        if returns:
+            h.kind.variables = {"STATE_DIRECTORY": "/var/lib/corosync"}
+            ring = h.up()
+            h.paint()
+            h.stop()
+        h.kind.variables = {"STATE_DIRECTORY": "/var/lib/other"}
+        h.resumes(ring)
+
+
 def full_disk(args):
     """The first start finds no room for its copies. A later one takes what has changed since."""
     with Host(args, STATE_DIRECTORY="/var/lib/corosync") as h:
@@ -233,6 +249,8 @@ if __name__ == "__main__":
         ("container with the unit",
          lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
         ("second volume", second_volume), ("full disk", full_disk),
+        ("other directory", other_directory),
+        ("other directory after a return", lambda args: other_directory(args, True)),
         ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
         ("read-only /var/lib", read_only),

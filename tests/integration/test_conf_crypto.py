@@ -80,12 +80,16 @@ def half_done(args: argparse.Namespace) -> None:
 
 
 def accepted(args: argparse.Namespace) -> None:
-    """A key at the default path, and an application's own `keyfile`, ask for nothing."""
+    """A key at the default path, and an application's or a node's own keys, ask for nothing."""
     with one_node(args) as c:
         for transport, lines, wanted in (
                 *ACCEPTED, ("knet", "}\napp {\nkeyfile: /a\nsecauth: on\n}\ntotem {", "none none")):
             configure(c, 1, transport, lines)
             expect_equal(lines, of_file(args, c), wanted)
+        configure(c, 1, "knet", "")
+        text = pathlib.Path(c.nodes[1].conf).read_text("utf-8")
+        c.set_conf(1, text.replace("\tnode {\n", "\tnode {\nkey: 5\nkeys: 5\n"))
+        expect_equal("a node's key", of_file(args, c), "none none")
 
 
 def at_reload(args: argparse.Namespace) -> None:

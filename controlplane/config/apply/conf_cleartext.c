@@ -13,6 +13,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /** A key that asks for encryption. */
 struct request {
@@ -59,6 +60,11 @@ static bool is_meant_as(const struct cn_conf_item *e, const struct request *r)
 	if (name != e->path && !cn_schema_section_known(e->path, strcspn(e->path, "."))) {
 		return false;
 	}
+	/* `key` is too common a word to be taken for the secret in another section, as a node's. */
+	if (name != e->path && strcmp(r->key, CN_CONF_SECRET_PATH) == 0 &&
+		strncmp(e->path, r->key, section_len + 1) != 0) {
+		return false;
+	}
 	/* The search is too slow for each of a large file's unknown keys. */
 	if (tolower((unsigned char)name[0]) != name_of(r->key)[0]) {
 		return false;
@@ -73,9 +79,11 @@ static bool is_off(const struct cn_conf_item *e, const struct request *r)
 {
 	char word[CN_CONF_LINE_MAX + 1];
 
-	return r->off != NULL &&
-	       cn_conf_normalise_value(cn_schema_find(r->key), e->value, word, sizeof word) &&
-	       strcmp(word, r->off) == 0;
+	/* `none` is no word of secauth, but says the same there as in a cipher. */
+	return r->off != NULL && (strcasecmp(e->value, "none") == 0 ||
+					 (cn_conf_normalise_value(cn_schema_find(r->key), e->value,
+						  word, sizeof word) &&
+						 strcmp(word, r->off) == 0));
 }
 
 /** A file that turns encryption off may keep its key and options for the way back. */

@@ -32,6 +32,7 @@ ACCEPTED = [
     ("knet", "", "none none"),
     ("udpu", "", "none none"),
     ("knet", "secauth: no", "none none"),
+    ("knet", f"{KEYFILE}\nsecauth: none", "none none"),
     ("knet", f"{KEYFILE}\n{NONE}", "none none"),
     ("udpu", f"{KEYFILE}\nsecauth: off", "none none"),
     ("knet", f"{KEYFILE}\ncrypto_hash: sha1", "none sha1"),

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which shared keys a ring may change, under each kind of quorum. */
+#include "tests/sim/mutants.h"
 #include "tests/unit/keys/bed.h"
 
 #include <errno.h>
@@ -172,7 +173,7 @@ static void write__a_member_sends_no_synced__the_own_disk_decides(void **state)
 	assert_int_equal(set(1, "shared.a"), 0);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 #define CASE(f) cmocka_unit_test_teardown(f, bed_close)
 	const struct CMUnitTest tests[] = {
@@ -188,5 +189,11 @@ int main(void)
 	};
 #undef CASE
 
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+	}
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@
 #define COARSE_LAG_MAX CN_MS(20)
 /**
  * Room in the submit ring that only calls without a body may take [bytes]. Without a Totem ring
- * messages stay there, and so does all behind them; 250 such calls still get through, and a marker.
+ * messages stay there, and so does all behind them; 249 such calls still get through, and a marker.
  */
 #define RESERVE 2016u
 _Static_assert(2 * CN_SPSC_VAR_BYTES(sizeof(struct cn_req_cpg_partial) + CN_REQ_CPG_PAYLOAD_MAX) <=
@@ -494,6 +494,9 @@ void cn_conn_mark(struct cn_conn *c, uint16_t flags)
 		.len = sizeof body};
 
 	lock_submit(c);
+	/* Relaxed: whatever this marker has to follow has happened before, and so has its ticket.
+	 */
+	body.ticket = __atomic_load_n(&c->page->marker_ticket, __ATOMIC_RELAXED);
 	body.time_ns = cn_clock_now();
 	/* A marker with flags precedes a message, which fails too if only the reserve is left. */
 	if ((flags != 0 || s->submit.head != s->marker_end) &&

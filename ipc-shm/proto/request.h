@@ -69,14 +69,15 @@ enum cn_req_cpg {
 
 /** The client registers for sending markers. */
 #define CN_REQ_CPG_WILL_MARK 0x1u
-/** The marker follows the older ones of its process, also those of unregistered clients. */
+/** The next message follows the older markers of its process, also of unregistered clients. */
 #define CN_REQ_CPG_AFTER_PROCESS 0x1u
 
 /** Body of BARRIER. */
 struct cn_req_cpg_barrier {
+	uint64_t ticket;  /**< cn_ipc_page.marker_ticket */
 	uint64_t time_ns; /**< CLOCK_MONOTONIC */
 };
-_Static_assert(sizeof(struct cn_req_cpg_barrier) == 8, "layout");
+_Static_assert(sizeof(struct cn_req_cpg_barrier) == 16, "layout");
 
 /**
  * What the library asks the control thread. Each is answered. Answers come from a copy of the

@@ -106,6 +106,8 @@ struct cn_ipc_page {
 	uint32_t size;     /**< sizeof this struct; the counters follow the gate */
 	uint32_t node;     /**< node id */
 	uint32_t features; /**< constant; 0 up to release 0.9.0 */
+	/** What a new marker holds (ipc-shm/server/barrier_marker.h). It only grows. */
+	uint64_t marker_ticket;
 	/** enum cn_gate */
 	uint32_t gate __attribute__((aligned(CN_CACHE_LINE)));
 	/**

@@ -51,38 +51,31 @@ static bool is_sibling(const struct cn_client *c, const struct cn_client *other)
 	return other->pid == c->pid && other != c && !other->deaf && !other->gone;
 }
 
-static uint64_t queue_end(struct cn_client *c)
-{
-	return c->scan + cn_spsc_var_pending(&c->submit, c->scan);
-}
-
 void cn_barrier_prepare_call(const struct cn_client *c)
 {
 	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
 		if (is_sibling(c, other)) {
-			other->barriers.before_call = queue_end(other);
+			other->barriers.before_call = cn_intake_end(other);
 		}
 	}
 }
 
 void cn_barrier_call(struct cn_client *c, uint64_t upto)
 {
-	const bool is_prepared = !cn_list_empty(&c->desk->marking);
+	const bool is_prepared = cn_barrier_marker_is_used(&c->desk->markers);
 	uint32_t n_new = add(c, upto);
 
 	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
 		if (is_sibling(c, other)) {
 			n_new += add(other,
-				is_prepared ? other->barriers.before_call : queue_end(other));
+				is_prepared ? other->barriers.before_call : cn_intake_end(other));
 		}
 	}
 	/* A ticket that clients share must not be the newest, or the next call would extend it. */
 	c->desk->tickets += CN_MIN(n_new, 2u);
 }
 
-/** A barrier can lie ahead of the scan. Its client is then polled even if it has not signalled, so
- * that it cannot delay the others for ever. */
-static bool delays_others(struct cn_desk *d, struct cn_client *c)
+bool cn_barrier_delays_others(struct cn_desk *d, struct cn_client *c)
 {
 	if (cn_desk_sendable(c) != 0) {
 		return true;
@@ -96,7 +89,7 @@ static bool delays_others(struct cn_desk *d, struct cn_client *c)
 	return true;
 }
 
-uint64_t cn_barrier_oldest(struct cn_desk *d)
+static uint64_t oldest_of_calls(struct cn_desk *d)
 {
 	uint64_t oldest = CN_BARRIER_NONE;
 	uint64_t lowest = CN_BARRIER_NONE;
@@ -107,7 +100,8 @@ uint64_t cn_barrier_oldest(struct cn_desk *d)
 			continue;
 		}
 		lowest = CN_MIN(lowest, nth(c, 0)->ticket);
-		oldest = delays_others(d, c) ? CN_MIN(oldest, nth(c, 0)->ticket) : oldest;
+		oldest =
+			cn_barrier_delays_others(d, c) ? CN_MIN(oldest, nth(c, 0)->ticket) : oldest;
 		/* The next search begins here, or each message would cost a walk over all clients.
 		 */
 		if (oldest == d->lowest_ticket && oldest != CN_BARRIER_NONE) {
@@ -119,10 +113,21 @@ uint64_t cn_barrier_oldest(struct cn_desk *d)
 	return oldest;
 }
 
+uint64_t cn_barrier_oldest(struct cn_desk *d)
+{
+	const uint64_t of_calls = oldest_of_calls(d);
+	const uint64_t of_markers = cn_barrier_marker_oldest(d);
+
+	return CN_MIN(of_calls, of_markers);
+}
+
 uint64_t cn_barrier_limit(struct cn_client *c, uint64_t oldest)
 {
 	struct cn_barrier *seen = &c->barriers.seen;
 
+	if (c->markers.heap_idx == 1 && c->markers.has_found && c->markers.ticket == oldest) {
+		return CN_MIN(c->markers.cursor, c->scan);
+	}
 	if (c->barriers.n != 0 && nth(c, 0)->ticket == oldest) {
 		return CN_MIN(nth(c, 0)->upto, c->scan);
 	}

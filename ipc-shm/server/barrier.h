@@ -16,6 +16,7 @@
 
 #include "ipc-shm/proto/shared.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /** The most barriers of one client. Further ones extend its last barrier, because a call must
@@ -54,6 +55,13 @@ void cn_barrier_prepare_call(const struct cn_client *c);
  * @role owner
  */
 void cn_barrier_call(struct cn_client *c, uint64_t upto);
+/**
+ * A barrier can lie ahead of the scan. Its client is then polled even if it has not signalled, so
+ * that it cannot delay the others for ever.
+ * @return true if others wait for this client's barriers
+ * @role owner
+ */
+bool cn_barrier_delays_others(struct cn_desk *d, struct cn_client *c);
 /** @return the lowest ticket of a barrier that delays others, or CN_BARRIER_NONE @role owner */
 uint64_t cn_barrier_oldest(struct cn_desk *d);
 /** @return the cursor up to which a client may send while that ticket is the oldest @role owner */

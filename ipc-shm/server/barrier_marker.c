@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Collecting the markers in submit queues; see barrier_marker.h. Nothing is released meanwhile, so
- * the queues' capacity bounds each loop. */
+/* Finding the oldest marker in the submit queues; see barrier_marker.h. */
 #include "ipc-shm/server/barrier_marker.h"
 
 #include "ipc-shm/proto/request.h"
@@ -8,101 +7,150 @@
 
 #include <string.h>
 
-#define MARKER_BYTES CN_SPSC_VAR_BYTES(sizeof(struct cn_req_cpg_barrier))
+/** The records of one queue that a search reads at a time, so that full queues cannot keep the poll
+ * thread from the ring. */
+#define SEARCH_MAX 1024u
 
 static bool is_marker(uint16_t type, uint32_t len)
 {
 	return type == CN_REQ_CPG_BARRIER && len == sizeof(struct cn_req_cpg_barrier);
 }
 
-/** A corrupt queue ends the search, and the scan reports it. @return true if there is a marker */
-static bool find_marker(struct cn_client *c)
+/** @return true if the search has stopped short of the queue's end, at a marker or for a pause */
+static bool may_have_marker(const struct cn_client *c)
+{
+	return c->markers.cursor < c->markers.end.upto && !c->deaf && !c->submit.bad;
+}
+
+/** Looks for the first marker that has an unsent request before it. A corrupt queue ends the
+ * search, and the scan reports it. */
+static void search(struct cn_client *c)
 {
 	struct cn_marker_search *s = &c->markers;
+	struct cn_req_cpg_barrier body = {0};
 
-	if (s->cursor < c->send) {
-		*s = (struct cn_marker_search){.cursor = c->send};
-	}
-	while (!s->has_found && !c->deaf && s->cursor < c->stop) {
+	s->has_found = false;
+	s->cursor = CN_MAX(s->cursor, c->send);
+	for (uint32_t n = 0; n < SEARCH_MAX && may_have_marker(c); n++) {
 		struct cn_spsc_var_rec rec;
-		uint64_t end = s->cursor;
+		uint64_t next = s->cursor;
 
-		if (cn_spsc_var_next(&c->submit, &end, &rec) != 1) {
+		if (cn_spsc_var_next(&c->submit, &next, &rec) != 1) {
 			break;
 		}
-		if (is_marker(rec.type, rec.len)) {
+		if (is_marker(rec.type, rec.len) && s->cursor > c->send) {
+			memcpy(&body, rec.data, sizeof body);
 			s->has_found = true;
-			s->flags = rec.flags;
-			memcpy(&s->time_ns, rec.data, sizeof s->time_ns);
-		} else {
-			s->cursor = end;
+			break;
 		}
+		s->cursor = next;
 	}
-	return s->has_found;
+	if (s->cursor >= s->next_lowest.upto) {
+		s->lowest = s->next_lowest.ticket;
+		s->next_lowest = s->end;
+	}
+	s->ticket = CN_MAX(s->lowest, CN_MIN(body.ticket, c->desk->markers.ticket));
+	s->time_ns = body.time_ns;
 }
 
-static void take_marker(struct cn_client *c)
+void cn_barrier_marker_update(struct cn_client *c)
 {
-	cn_barrier_add(c, c->markers.cursor);
-	c->markers = (struct cn_marker_search){.cursor = c->markers.cursor + MARKER_BYTES};
-}
+	struct cn_markers *m = &c->desk->markers;
 
-/** The other handles of a process need not be registered. */
-static void take_earlier_of_process(const struct cn_client *c)
-{
-	CN_LIST_FOREACH (struct cn_client, other, &c->desk->all, all) {
-		while (other->pid == c->pid && other != c && other->service == CN_SERVICE_CPG &&
-			find_marker(other) && other->markers.time_ns <= c->markers.time_ns) {
-			take_marker(other);
-		}
+	if (!c->markers.has_found || c->markers.cursor <= c->send) {
+		search(c);
+	}
+	m->is_searching |= may_have_marker(c) && !c->markers.has_found;
+	if (may_have_marker(c) && cn_barrier_delays_others(c->desk, c)) {
+		cn_marker_heap_update(&m->heap, c);
+	} else {
+		cn_marker_heap_remove(&m->heap, c);
 	}
 }
 
-/** @return the registered client with the oldest marker, if that is older than `oldest`'s */
-static struct cn_client *find_older(struct cn_desk *d, struct cn_client *oldest)
+void cn_barrier_marker_separate(struct cn_desk *d)
 {
-	CN_LIST_FOREACH (struct cn_client, c, &d->marking, marking) {
-		if (find_marker(c) &&
-			(oldest == NULL || c->markers.time_ns < oldest->markers.time_ns)) {
-			oldest = c;
+	struct cn_markers *m = &d->markers;
+
+	CN_LIST_FOREACH (struct cn_client, c, &m->registered, marking) {
+		const uint64_t end = CN_MIN(cn_intake_end(c), c->stop);
+
+		/* A ticket is used up only if a marker may hold it, so that calls still merge. */
+		if (end != c->markers.end.upto) {
+			d->tickets = CN_MAX(d->tickets, m->ticket);
 		}
+		c->markers.end = (struct cn_barrier){.upto = end, .ticket = m->ticket};
 	}
-	return oldest;
+	if (m->ticket != d->tickets + 2) {
+		m->ticket = d->tickets + 2;
+		/* Sequentially consistent: a marker behind an end that is read later sees it. */
+		__atomic_store_n(&d->conf.page->marker_ticket, m->ticket, __ATOMIC_SEQ_CST);
+	}
 }
 
 void cn_barrier_marker_collect(struct cn_desk *d)
 {
-	for (struct cn_client *c; (c = find_older(d, NULL)) != NULL;) {
-		/* An older marker may have come to a queue that the search had passed. */
-		for (struct cn_client *older; (older = find_older(d, c)) != c;) {
-			c = older;
-		}
-		if ((c->markers.flags & CN_REQ_CPG_AFTER_PROCESS) != 0) {
-			take_earlier_of_process(c);
-		}
-		take_marker(c);
+	cn_barrier_marker_separate(d);
+	d->markers.is_searching = false;
+	CN_LIST_FOREACH (struct cn_client, c, &d->markers.registered, marking) {
+		cn_barrier_marker_update(c);
 	}
 }
 
-enum cn_take cn_barrier_marker_request(
-	struct cn_client *c, const struct cn_request *req, uint64_t at)
+uint64_t cn_barrier_marker_oldest(struct cn_desk *d)
 {
-	struct cn_desk *d = c->desk;
+	const struct cn_marker_heap *heap = &d->markers.heap;
 
-	if (req->type == CN_REQ_CPG_BARRIER) {
-		/* The scan may release it at once, and the search would never see its flags. */
-		if (at >= c->markers.cursor) {
-			cn_barrier_marker_collect(d);
+	/* The loop updates a client at most once: after that it is valid, or out of the heap. */
+	while (heap->n != 0) {
+		struct cn_client *c = heap->of[1];
+
+		if (c->markers.cursor > c->send && cn_barrier_delays_others(d, c)) {
+			return c->markers.ticket;
 		}
+		cn_barrier_marker_update(c);
+	}
+	return CN_BARRIER_NONE;
+}
+
+static void register_client(struct cn_client *c)
+{
+	if (cn_list_empty(&c->marking)) {
+		cn_list_add_tail(&c->desk->markers.registered, &c->marking);
+	}
+}
+
+/** The library has put markers into the process's other handles, which need not be registered. The
+ * walk is repeated only after a client has connected, or each message would cost one. */
+static void register_process(const struct cn_client *c)
+{
+	const struct cn_desk *d = c->desk;
+
+	if (c->markers.n_opened == d->stats->opened) {
+		return;
+	}
+	CN_LIST_FOREACH (struct cn_client, other, &d->all, all) {
+		if (other->pid == c->pid && other->service == CN_SERVICE_CPG) {
+			other->markers.n_opened = d->stats->opened;
+			register_client(other);
+		}
+	}
+}
+
+enum cn_take cn_barrier_marker_request(struct cn_client *c, const struct cn_request *req)
+{
+	if (is_marker(req->type, req->len) && (req->flags & CN_REQ_CPG_AFTER_PROCESS) != 0) {
+		register_process(c);
+	}
+	if (req->type == CN_REQ_CPG_BARRIER) {
 		return is_marker(req->type, req->len) ? CN_TAKE_DONE : CN_TAKE_BAD;
 	}
-	if (req->type == CN_REQ_CPG_LOCAL_GET && (req->flags & CN_REQ_CPG_WILL_MARK) != 0 &&
-		cn_list_empty(&c->marking)) {
-		cn_list_add_tail(&d->marking, &c->marking);
+	if (req->type == CN_REQ_CPG_LOCAL_GET && (req->flags & CN_REQ_CPG_WILL_MARK) != 0) {
+		register_client(c);
 	}
-	if (!cn_list_empty(&d->marking)) {
+	if (cn_barrier_marker_is_used(&c->desk->markers)) {
 		cn_barrier_prepare_call(c);
-		cn_barrier_marker_collect(d);
+		cn_barrier_marker_separate(c->desk);
 	}
 	return c->ops->request(c->svc, c, req);
 }

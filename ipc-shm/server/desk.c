@@ -55,15 +55,17 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->leaving);
 	cn_list_init(&d->reports);
 	cn_list_init(&d->ordered);
-	cn_list_init(&d->marking);
+	cn_list_init(&d->markers.registered);
 	conf->page->features = CN_IPC_BARRIER_MARKERS;
 	d->heartbeat_due = conf->never_sleeps ? 0 : CN_NEVER;
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);
+	d->markers.heap.of = calloc((size_t)conf->n_clients + 1, sizeof(struct cn_client *));
 	d->pool.staging = aligned_alloc(
 		CN_CACHE_LINE, CN_ALIGN_UP((size_t)CN_FLOW_EVENT_MAX, (size_t)CN_CACHE_LINE));
 	d->copy = conf->copy_max == 0 ? NULL : aligned_alloc(8, CN_ALIGN_UP(conf->copy_max, 8u));
 	if (cn_idle_clients_init(&d->idle, conf->n_clients) != 0 || d->slots == NULL ||
-		d->pool.staging == NULL || (d->copy == NULL && conf->copy_max != 0)) {
+		d->markers.heap.of == NULL || d->pool.staging == NULL ||
+		(d->copy == NULL && conf->copy_max != 0)) {
 		goto out;
 	}
 	d->epfd = epoll_create1(EPOLL_CLOEXEC);
@@ -101,6 +103,7 @@ void cn_desk_close(struct cn_desk *d)
 	free(d->pool.staging);
 	free(d->copy);
 	free(d->slots);
+	free(d->markers.heap.of);
 	cn_idle_clients_fini(&d->idle);
 	free(d);
 }
@@ -192,6 +195,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	cn_list_init(&c->report);
 	cn_list_init(&c->ordered);
 	cn_list_init(&c->marking);
+	c->markers.next_lowest.ticket = c->markers.end.ticket = d->markers.ticket;
 	cn_intake_init(c);
 	cn_flow_init(&c->flow, &c->shared->deliver, c->deliver_data, c->ring_cap);
 	cn_bell_init(&c->shared->deliver.armed);
@@ -227,8 +231,8 @@ static void client_gone(struct cn_desk *d, struct cn_client *c)
 		return;
 	}
 	/* What it has committed until now is sent, and nothing that it may still write. */
-	c->stop = c->deaf ? c->scan : c->scan + cn_spsc_var_pending(&c->submit, c->scan);
-	cn_barrier_marker_collect(d);
+	c->stop = c->deaf ? c->scan : cn_intake_end(c);
+	cn_barrier_marker_separate(d);
 	cn_barrier_add(c, c->stop);
 	if (c->submit.bad) {
 		cn_desk_drop(d, c);
@@ -280,6 +284,7 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	cn_list_del(&c->report);
 	cn_list_del(&c->ordered);
 	cn_list_del(&c->marking);
+	cn_marker_heap_remove(&d->markers.heap, c);
 	cn_assert(c->idle_idx == CN_DESK_AWAKE);
 	d->slots[c->slot] = NULL;
 	c->due |= CN_DESK_DUE_RELEASED;
@@ -530,6 +535,7 @@ static void resume(struct cn_client *c)
 	if (cn_desk_sendable(c) != 0) {
 		cn_list_add_tail(&c->desk->ready, &c->ready);
 	}
+	cn_barrier_marker_update(c);
 }
 
 static void schedule_report(struct cn_client *c)

@@ -135,7 +135,8 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 	if (d->idle.parked.n + d->idle.recent.n != 0) {
 		work += serve_idle(d, work != 0);
 	}
-	if (work != 0 && !cn_list_empty(&d->marking)) {
+	work += d->markers.is_searching;
+	if (d->markers.is_searching || (work != 0 && cn_barrier_marker_is_used(&d->markers))) {
 		cn_barrier_marker_collect(d);
 	}
 	d->slow = 0;
@@ -291,7 +292,7 @@ bool cn_desk_arm(void *desk)
 
 	(void)show_some(d, UINT32_MAX); /* shown is shown */
 	cn_idle_clients_park_all(d);
-	if (d->conf.port != NULL && !cn_port_arm(d->conf.port)) {
+	if (d->markers.is_searching || (d->conf.port != NULL && !cn_port_arm(d->conf.port))) {
 		return false;
 	}
 	CN_LIST_FOREACH (struct cn_client, c, &d->hot, hot) {

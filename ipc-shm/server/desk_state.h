@@ -40,7 +40,7 @@ struct cn_desk {
 	struct cn_list leaving;
 	struct cn_list reports;
 	struct cn_list ordered;
-	struct cn_list marking;
+	struct cn_markers markers;
 	uint64_t tickets;       /**< the last one that barrier.c has given out */
 	uint64_t lowest_ticket; /**< no barrier that is pending has a lower one */
 	uint32_t n_tight;

@@ -48,7 +48,9 @@ static void offer_report(struct cn_desk *d)
 
 static uint64_t oldest_barrier(struct cn_desk *d)
 {
-	return CN_LIKELY(cn_list_empty(&d->ordered)) ? CN_BARRIER_NONE : cn_barrier_oldest(d);
+	const bool has_none = cn_list_empty(&d->ordered) && d->markers.heap.n == 0;
+
+	return CN_LIKELY(has_none) ? CN_BARRIER_NONE : cn_barrier_oldest(d);
 }
 
 /** Sets a client's limit. @return true if its next message may go before the oldest barrier */

@@ -145,10 +145,10 @@ void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t 
 	c->batches->sent(c->svc, c, space->n);
 }
 
-static enum cn_take take_request(struct cn_client *c, const struct cn_request *req, uint64_t at)
+static enum cn_take take_request(struct cn_client *c, const struct cn_request *req)
 {
 	return CN_UNLIKELY(req->type != CN_REQ_CPG_MCAST) && c->service == CN_SERVICE_CPG
-		       ? cn_barrier_marker_request(c, req, at)
+		       ? cn_barrier_marker_request(c, req)
 		       : c->ops->request(c->svc, c, req);
 }
 
@@ -180,7 +180,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			memcpy(c->copy, rec.data, rec.len);
 			req.body = c->copy;
 		}
-		if (!decided(c, take_request(c, &req, at), at)) {
+		if (!decided(c, take_request(c, &req), at)) {
 			err = -EPROTO;
 			break;
 		}

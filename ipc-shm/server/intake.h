@@ -43,6 +43,12 @@ CN_MUST_CHECK static inline bool cn_intake_more(struct cn_client *c)
 	       c->scan < c->stop;
 }
 
+/** @return the cursor behind all that the client has published. @role owner */
+static inline uint64_t cn_intake_end(struct cn_client *c)
+{
+	return c->scan + cn_spsc_var_pending(&c->submit, c->scan);
+}
+
 /**
  * Looks at new requests.
  *

@@ -12,8 +12,8 @@ fake_service_lib = static_library('fake_service', 'fake_service.c',
   include_directories: root_inc, dependencies: dep_ipc_server)
 dep_fake_service = declare_dependency(link_with: fake_service_lib,
   dependencies: dep_ipc_server)
-foreach name : ['backpressure', 'desk', 'desk_interleave', 'desk_unparked', 'idle_clients',
-    'intake']
+foreach name : ['backpressure', 'barrier_marker', 'desk', 'desk_interleave', 'desk_unparked',
+    'idle_clients', 'intake']
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_fake_service]), suite: 'unit')
 endforeach

@@ -307,8 +307,10 @@ static void register_for_markers(unsigned client)
 
 static void put_marked(unsigned client, const char *letter, uint64_t time_ns)
 {
+	const struct cn_req_cpg_barrier body = {.ticket = page.marker_ticket, .time_ns = time_ns};
+
 	put(client, CN_FAKE_SEND, 0, letter, 1);
-	put(client, CN_REQ_CPG_BARRIER, 0, &time_ns, sizeof time_ns);
+	put(client, CN_REQ_CPG_BARRIER, 0, &body, sizeof body);
 }
 
 /** One poll scans only a part of that queue. */

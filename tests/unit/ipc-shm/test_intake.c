@@ -46,7 +46,7 @@ static int setup(void **state)
 	f.c->ops = &cn_fake_service_ops;
 	f.c->svc = &svc;
 	f.c->desk = &desk;
-	cn_list_init(&desk.marking);
+	cn_list_init(&desk.markers.registered);
 	cn_intake_init(f.c);
 	budget = 100;
 	replied = 0;

@@ -10,6 +10,9 @@
 /** The records of one queue that a search reads at a time, so that full queues cannot keep the poll
  * thread from the ring. */
 #define SEARCH_MAX 1024u
+/** The parked clients whose queues are read. More would slow every sender, so a system call checks
+ * their doorbells instead. */
+#define PARKED_MAX 8u
 
 static bool is_marker(uint16_t type, uint32_t len)
 {
@@ -72,6 +75,9 @@ void cn_barrier_marker_separate(struct cn_desk *d)
 {
 	struct cn_markers *m = &d->markers;
 
+	if (!cn_list_empty(&m->left_out)) {
+		cn_desk_take_all_rung(d);
+	}
 	CN_LIST_FOREACH (struct cn_client, c, &m->registered, marking) {
 		const uint64_t end = CN_MIN(cn_intake_end(c), c->stop);
 
@@ -90,10 +96,27 @@ void cn_barrier_marker_separate(struct cn_desk *d)
 
 void cn_barrier_marker_collect(struct cn_desk *d)
 {
+	uint32_t n_parked = 0;
+
 	cn_barrier_marker_separate(d);
 	d->markers.is_searching = false;
-	CN_LIST_FOREACH (struct cn_client, c, &d->markers.registered, marking) {
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->markers.registered, marking) {
 		cn_barrier_marker_update(c);
+		if (c->idle_idx != CN_DESK_AWAKE && c->idle_set == &d->idle.parked &&
+			!may_have_marker(c) && ++n_parked > PARKED_MAX) {
+			c->markers.is_left_out = true;
+			cn_list_del(&c->marking);
+			cn_list_add_tail(&d->markers.left_out, &c->marking);
+		}
+	}
+}
+
+void cn_barrier_marker_wake(struct cn_client *c)
+{
+	if (c->markers.is_left_out) {
+		c->markers.is_left_out = false;
+		cn_list_del(&c->marking);
+		cn_list_add_tail(&c->desk->markers.registered, &c->marking);
 	}
 }
 

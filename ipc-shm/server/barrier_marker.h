@@ -8,7 +8,8 @@
  * The poller reads the queues in no particular order, so it may find a later message of another
  * client first. Hence a client registers before its first marker, and after reading any requests
  * the poller *collects*: it searches each registered queue for its first marker, also ahead of the
- * scan.
+ * scan. Most parked clients are left out until their doorbells ring, which happens before the call
+ * that made the marker returns.
  */
 #ifndef CN_BARRIER_MARKER_H
 #define CN_BARRIER_MARKER_H
@@ -30,6 +31,7 @@ struct cn_marker_search {
 	uint64_t time_ns;  /**< of that marker; else 0 */
 	uint32_t heap_idx; /**< 0: the client is not in the heap */
 	bool has_found;    /**< a marker begins at the cursor */
+	bool is_left_out;  /**< the client is in that list */
 
 	/** The queue's end at the last check, and the ticket that the page showed before it. */
 	struct cn_barrier end;
@@ -43,6 +45,7 @@ struct cn_marker_search {
 /** The markers of all clients. */
 struct cn_markers {
 	struct cn_list registered;
+	struct cn_list left_out;    /**< registered too, but parked and without a marker */
 	struct cn_marker_heap heap; /**< the clients whose marker or search delays others */
 	uint64_t ticket;            /**< what the page shows; no call's new barrier reaches it */
 	bool is_searching;          /**< a search is unfinished, so the poller must not sleep */
@@ -51,7 +54,7 @@ struct cn_markers {
 /** @return true if any client is registered. @role owner */
 static inline bool cn_barrier_marker_is_used(const struct cn_markers *m)
 {
-	return !cn_list_empty(&m->registered);
+	return !cn_list_empty(&m->registered) || !cn_list_empty(&m->left_out);
 }
 
 /**
@@ -69,6 +72,9 @@ void cn_barrier_marker_separate(struct cn_desk *d);
  * @role owner
  */
 void cn_barrier_marker_collect(struct cn_desk *d);
+
+/** Includes a client in the searches again when it is no longer parked. @role owner */
+void cn_barrier_marker_wake(struct cn_client *c);
 
 /** Brings a client's first marker and its place in the heap up to date. @role owner */
 void cn_barrier_marker_update(struct cn_client *c);

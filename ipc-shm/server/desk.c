@@ -56,6 +56,7 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->reports);
 	cn_list_init(&d->ordered);
 	cn_list_init(&d->markers.registered);
+	cn_list_init(&d->markers.left_out);
 	conf->page->features = CN_IPC_BARRIER_MARKERS;
 	d->heartbeat_due = conf->never_sleeps ? 0 : CN_NEVER;
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);

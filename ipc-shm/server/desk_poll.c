@@ -3,7 +3,8 @@
  * The desk's polling; see desk.h. Clients are in lists by what they need: hot (polled), dirty
  * (something to publish or to release), tight (deliver ring nearly full); idle_clients.h has the
  * others. System calls: one byte to a client that rests, and one look at the doorbells after a
- * sleep, or when not all of many parked clients have been looked at for a moment.
+ * sleep, when not all of many parked clients have been looked at for a moment, or in place of a
+ * search for their markers (barrier_marker.h).
  */
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
@@ -55,6 +56,15 @@ static CN_NOINLINE void take_rung(struct cn_desk *d)
 				cn_idle_clients_wake(d, c);
 			}
 		}
+	}
+}
+
+void cn_desk_take_all_rung(struct cn_desk *d)
+{
+	/* A doorbell that is rung again goes to the end of epoll's list, so this reaches all. */
+	d->rung = true;
+	for (uint32_t n = 0; d->rung && n <= d->conf.n_clients; n += RUNG_MAX) {
+		take_rung(d);
 	}
 }
 

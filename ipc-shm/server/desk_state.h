@@ -103,6 +103,8 @@ void cn_desk_cut(struct cn_desk *d, struct cn_client *c, enum cn_desk_cut why);
 void cn_desk_drop(struct cn_desk *d, struct cn_client *c);
 /** Publishes a client's events, and rings if it rests. @role owner */
 void cn_desk_show_client(struct cn_desk *d, struct cn_client *c);
+/** Wakes every idle client whose doorbell has been rung until now. @role owner */
+void cn_desk_take_all_rung(struct cn_desk *d);
 /** Sends the events to the control half that could not be sent before. @role owner */
 void cn_desk_settle(struct cn_desk *d);
 

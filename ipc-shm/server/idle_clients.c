@@ -55,6 +55,7 @@ void cn_idle_clients_wake(struct cn_desk *d, struct cn_client *c)
 	c->active_ns = d->now;
 	if (set == &d->idle.parked) {
 		cn_wake_disarm(&c->doorbell);
+		cn_barrier_marker_wake(c);
 	}
 	cn_list_add_tail(&d->hot, &c->hot);
 }

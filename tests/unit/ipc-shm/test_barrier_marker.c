@@ -246,6 +246,45 @@ static void order__a_flood_of_false_markers__starves_nobody(void **state)
 	assert_int_equal(clients[1].c->kept, 0);
 }
 
+static void park_all(void)
+{
+	now += 2 * CN_DESK_PARK_NS;
+	assert_int_equal(cn_desk_poll(desk, now), 0);
+	assert_int_equal(desk->idle.parked.n, N_CLIENTS);
+	submit(PLAIN);
+	call(PLAIN, 0);
+	send_all_in_order();
+}
+
+static void poll__many_idle_clients__searches_few_of_them(void **state)
+{
+	unsigned n_searched = 0;
+
+	(void)state;
+	park_all();
+	CN_LIST_FOREACH (struct cn_client, c, &desk->markers.registered, marking) {
+		n_searched++;
+	}
+	assert_in_range(n_searched, 0, N_CLIENTS / 4);
+}
+
+/** The clock stands, so the poller has no other reason to look at the doorbells. */
+static void order__a_marker_of_an_idle_client__precedes_later_messages(void **state)
+{
+	(void)state;
+	park_all();
+	for (unsigned i = PLAIN; i-- != 0;) {
+		submit_marked(i);
+		submit(PLAIN);
+		if (i % 2 == 0) {
+			call(PLAIN, 0);
+		} else {
+			assert_int_not_equal(cn_desk_poll(desk, now), 0);
+		}
+		send_all_in_order();
+	}
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -257,6 +296,8 @@ int main(void)
 		T(order__calls_without_a_marker_between_them__merge),
 		T(order__a_held_client__delays_nobody_until_it_resumes),
 		T(order__a_flood_of_false_markers__starves_nobody),
+		T(poll__many_idle_clients__searches_few_of_them),
+		T(order__a_marker_of_an_idle_client__precedes_later_messages),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,6 +47,7 @@ static int setup(void **state)
 	f.c->svc = &svc;
 	f.c->desk = &desk;
 	cn_list_init(&desk.markers.registered);
+	cn_list_init(&desk.markers.left_out);
 	cn_intake_init(f.c);
 	budget = 100;
 	replied = 0;

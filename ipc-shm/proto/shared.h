@@ -98,8 +98,6 @@ struct cn_ipc_stats {
 
 /** In cn_ipc_page.features: the daemon knows CN_REQ_CPG_BARRIER. */
 #define CN_IPC_BARRIER_MARKERS 0x1u
-/** So many barriers of a client's unsent messages the daemon keeps apart. */
-#define CN_IPC_BARRIERS_MAX 512u
 
 /** The daemon's page; read-only for clients. Written by the data plane alone once it runs. */
 struct cn_ipc_page {

@@ -14,14 +14,12 @@
 #ifndef CN_BARRIER_H
 #define CN_BARRIER_H
 
-#include "ipc-shm/proto/shared.h"
-
 #include <stdbool.h>
 #include <stdint.h>
 
-/** The most barriers of one client. Further ones extend its last barrier, because a call must
- * return even while the ring stalls. */
-#define CN_BARRIERS_MAX CN_IPC_BARRIERS_MAX
+/** The most barriers of one client's calls. Further ones extend its last barrier, because a call
+ * must return even while the ring stalls. */
+#define CN_BARRIERS_MAX 512u
 #define CN_BARRIER_NONE UINT64_MAX
 
 struct cn_client;

@@ -13,7 +13,7 @@ import sys
 import harness
 import checks
 import vsrun
-from checks import expect, expect_equal, expect_safe
+from checks import expect_equal, expect_safe
 
 PROGRAM = os.path.join(harness.LIB, "zero_copy_order.py")
 # The handle of another process, and one that has no zero-copy buffer.
@@ -84,19 +84,12 @@ def random_lists(args):
             play_both_ways(play, [message() for _ in range(rng.randrange(2, 40))])
 
 
-def more_than_the_daemon_keeps_apart(args):
-    """The library refuses a message before its order would be lost, and takes it later."""
-    with sender(args) as play:
-        for _ in range(3):
-            n_sent = play([(OTHER, "zcb", SHORT), (1, "zcb", SHORT)] * 1000, True)
-            expect(n_sent >= 200, f"only {n_sent} messages were accepted")
-
-
 def a_burst(args):
+    """Two handles take turns, each more often than the daemon keeps barriers of calls apart."""
     with sender(args) as play:
-        expect_equal("the accepted messages", play([(1, "zcb", SHORT)] * 2000, False), 2000)
+        play_both_ways(play, [(OTHER, "zcb", SHORT), (1, "zcb", SHORT)] * 1000)
 
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__.replace("_", " "), part) for part in (
-        long_then_short, random_lists, more_than_the_daemon_keeps_apart, a_burst)])
+        long_then_short, random_lists, a_burst)])

@@ -65,7 +65,8 @@ static struct cn_handle_slot *new_slot(struct cn_handle_table *t)
 		__atomic_store_n(&t->pieces[k], piece, __ATOMIC_RELEASE);
 	}
 	s = slot_at(t, t->n);
-	s->idx = t->n++;
+	s->idx = t->n;
+	__atomic_store_n(&t->n, t->n + 1, __ATOMIC_RELEASE); /* for cn_handle_next() */
 	return s;
 }
 
@@ -121,10 +122,11 @@ void *cn_handle_get(struct cn_handle_table *t, uint64_t h)
 
 uint64_t cn_handle_next(struct cn_handle_table *t, uint64_t after)
 {
-	const struct cn_handle_slot *s;
+	/* Pairs with the release in new_slot(): these places exist. */
+	const uint32_t n = __atomic_load_n(&t->n, __ATOMIC_ACQUIRE);
 
-	for (uint32_t idx = after != 0 ? (uint32_t)after + 1 : 0; (s = slot_at(t, idx)) != NULL;
-		idx++) {
+	for (uint32_t idx = after != 0 ? (uint32_t)after + 1 : 0; idx < n; idx++) {
+		const struct cn_handle_slot *s = slot_at(t, idx);
 		/* Relaxed: cn_handle_get() acquires the object. */
 		const uint64_t check = CHECK(__atomic_load_n(&s->word, __ATOMIC_RELAXED));
 

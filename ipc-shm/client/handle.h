@@ -26,7 +26,7 @@ struct cn_handle_table {
 	void (*destroy)(void *obj);
 	struct cn_handle_slot *pieces[CN_HANDLE_PIECES];
 	struct cn_handle_slot *free;
-	uint32_t n; /**< places used so far */
+	uint32_t n; /**< places used so far; atomic */
 };
 
 /** An empty table. fn frees an object, in the thread that puts it back last. */

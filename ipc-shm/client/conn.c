@@ -470,7 +470,7 @@ cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 	return err;
 }
 
-bool cn_conn_has_backlog(struct cn_conn *c)
+bool cn_conn_has_backlog(struct cn_conn *c, bool *flag)
 {
 	struct cn_conn_common *s = c->common;
 	bool has_backlog;
@@ -478,6 +478,9 @@ bool cn_conn_has_backlog(struct cn_conn *c)
 	lock_submit(c);
 	has_backlog = s->submit.head != s->call_pos + CN_SPSC_VAR_BYTES(0) &&
 		      cn_spsc_var_room(&s->submit) != s->submit.cap;
+	if (!has_backlog && flag != NULL) {
+		__atomic_store_n(flag, false, __ATOMIC_RELAXED); /* the lock orders it */
+	}
 	cn_lock_release(&s->submit_lock);
 	return has_backlog;
 }

@@ -133,8 +133,13 @@ CN_MUST_CHECK cs_error_t cn_conn_call(
  */
 CN_MUST_CHECK cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r);
 
-/** @return true if requests wait in the queue, and the last is no call. @role any */
-bool cn_conn_has_backlog(struct cn_conn *c);
+/**
+ * @param flag NULL, or an atomic flag that senders set after a request. Without a backlog it is
+ *             cleared under the queue's lock, so that no later request loses it.
+ * @return true if requests wait in the queue, and the last is no call
+ * @role any
+ */
+bool cn_conn_has_backlog(struct cn_conn *c, bool *flag);
 
 /**
  * Sends a CN_REQ_CPG_BARRIER, unless it would repeat the last request. One without flags always has

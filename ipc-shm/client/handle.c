@@ -21,6 +21,7 @@ struct cn_handle_slot {
 	void *obj;
 	struct cn_handle_slot *next; /**< free place behind this one */
 	uint32_t idx;
+	bool flag; /**< atomic */
 };
 
 #define CHECK(word) ((uint32_t)((word) >> 32))
@@ -66,7 +67,7 @@ static struct cn_handle_slot *new_slot(struct cn_handle_table *t)
 	}
 	s = slot_at(t, t->n);
 	s->idx = t->n;
-	__atomic_store_n(&t->n, t->n + 1, __ATOMIC_RELEASE); /* for cn_handle_next() */
+	__atomic_store_n(&t->n, t->n + 1, __ATOMIC_RELEASE); /* for cn_handle_next_flagged() */
 	return s;
 }
 
@@ -120,13 +121,23 @@ void *cn_handle_get(struct cn_handle_table *t, uint64_t h)
 	return s->obj;
 }
 
-uint64_t cn_handle_next(struct cn_handle_table *t, uint64_t after)
+bool *cn_handle_flag(struct cn_handle_table *t, uint64_t h)
+{
+	return &slot_at(t, (uint32_t)h)->flag;
+}
+
+uint64_t cn_handle_next_flagged(struct cn_handle_table *t, uint64_t after)
 {
 	/* Pairs with the release in new_slot(): these places exist. */
 	const uint32_t n = __atomic_load_n(&t->n, __ATOMIC_ACQUIRE);
+	const struct cn_handle_slot *s = NULL;
 
 	for (uint32_t idx = after != 0 ? (uint32_t)after + 1 : 0; idx < n; idx++) {
-		const struct cn_handle_slot *s = slot_at(t, idx);
+		s = s == NULL || idx % CN_HANDLE_FIRST == 0 ? slot_at(t, idx) : s + 1;
+		/* Relaxed: only a flag that was set before this call has to be seen. */
+		if (!__atomic_load_n(&s->flag, __ATOMIC_RELAXED)) {
+			continue;
+		}
 		/* Relaxed: cn_handle_get() acquires the object. */
 		const uint64_t check = CHECK(__atomic_load_n(&s->word, __ATOMIC_RELAXED));
 

@@ -12,6 +12,7 @@
 
 #include "rings/base/bits.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /** Pieces of a table; each is twice as large as the one before. */
@@ -57,13 +58,20 @@ CN_MUST_CHECK int cn_handle_add(struct cn_handle_table *t, void *obj, uint64_t *
 void *cn_handle_get(struct cn_handle_table *t, uint64_t h);
 
 /**
- * Lists the handles. One that is added or removed meanwhile may be listed or not.
+ * @param h a handle that is in use
+ * @return its flag, which is atomic and the caller's to change; a new handle's may be set
+ * @role any
+ */
+bool *cn_handle_flag(struct cn_handle_table *t, uint64_t h);
+
+/**
+ * Lists the handles whose flag is set. One that changes meanwhile may be listed or not.
  *
  * @param after the previous result; 0 at first
  * @return the next handle; 0: there is none
  * @role any
  */
-uint64_t cn_handle_next(struct cn_handle_table *t, uint64_t after);
+uint64_t cn_handle_next_flagged(struct cn_handle_table *t, uint64_t after);
 
 /**
  * Ends the use of an object.

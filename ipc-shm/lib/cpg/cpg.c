@@ -264,7 +264,7 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 cs_error_t cn_cpg_ask(
 	struct cn_cpg *h, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
 {
-	if (cn_conn_has_backlog(h->life.conn)) {
+	if (cn_conn_has_backlog(h->life.conn, NULL)) {
 		/* Its only failures are those of the connection, which the next call meets too. */
 		(void)!cn_life_call(&h->life, CN_REQ_CPG_LOCAL_GET, NULL, 0, NULL, 0);
 	}
@@ -371,11 +371,15 @@ CN_PUBLIC cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guara
 	const struct iovec *iovec, unsigned int iov_len)
 {
 	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
+	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	return mcast(h, guarantee, iovec, iov_len);
+	err = mcast(h, guarantee, iovec, iov_len);
+	/* A later zero-copy message has to follow this one. Relaxed: the caller orders the two. */
+	__atomic_store_n(cn_handle_flag(&cn_cpg_handles, handle), true, __ATOMIC_RELAXED);
+	return err;
 }
 
 CN_PUBLIC cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buffer)

@@ -43,16 +43,23 @@ bool cn_cpg_barrier_prepare(struct cn_cpg *h)
 	return true;
 }
 
-/** @return true if another handle of this process has messages that no call has ordered */
+/**
+ * Only the handles that cpg_mcast_joined() has flagged are checked, or idle ones would slow each
+ * call.
+ *
+ * @return true if another handle of this process has messages that no call has ordered
+ */
 static bool mark_other_handles(const struct cn_cpg *h)
 {
 	bool has_any = false;
 
-	for (uint64_t handle = 0; (handle = cn_handle_next(&cn_cpg_handles, handle)) != 0;) {
+	for (uint64_t handle = 0;
+		(handle = cn_handle_next_flagged(&cn_cpg_handles, handle)) != 0;) {
 		struct cn_cpg *other CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 		if (other != NULL && other != h && takes_markers(other->life.conn) &&
-			cn_conn_has_backlog(other->life.conn)) {
+			cn_conn_has_backlog(
+				other->life.conn, cn_handle_flag(&cn_cpg_handles, handle))) {
 			cn_conn_mark(other->life.conn, 0);
 			has_any = true;
 		}

@@ -33,7 +33,8 @@ test('ipc_cpg_lib', executable('test_cpg_lib', 'test_cpg_lib.c',
     cpg_lib.extract_objects('cpg.c', 'cpg_barrier.c', 'cpg_events.c', 'cpg_iteration.c',
       'cpg_large.c')],
   include_directories: include_directories('../../../ipc-shm/include'),
-  link_args: ['-Wl,--wrap=cn_conn_open', '-Wl,--wrap=cn_conn_call', '-Wl,--wrap=cn_conn_post'],
+  link_args: ['-Wl,--wrap=cn_conn_open', '-Wl,--wrap=cn_conn_call', '-Wl,--wrap=cn_conn_post',
+    '-Wl,--wrap=cn_conn_mark', '-Wl,--wrap=cn_handle_get'],
   dependencies: [dep_unit, dep_ipc_proto, dep_rings, dep_threads]), suite: 'unit')
 test('ipc_common', executable('test_common', 'test_common.c',
   dependencies: [dep_unit, dep_corosync_common]), suite: 'unit')

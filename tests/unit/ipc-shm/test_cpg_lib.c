@@ -26,11 +26,15 @@ static cpg_handle_t handle;
 static cs_error_t answer;
 static void (*meanwhile)(void);
 static pthread_t other;
+static unsigned n_gets;
 
 cs_error_t __wrap_cn_conn_open(uint16_t service, struct cn_conn **ret);
 cs_error_t __wrap_cn_conn_call(
 	struct cn_conn *c, const struct cn_conn_req *r, struct cn_reply_buf *ret);
 cs_error_t __wrap_cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r);
+void __wrap_cn_conn_mark(struct cn_conn *c, uint16_t flags);
+void *__wrap_cn_handle_get(struct cn_handle_table *t, uint64_t h);
+void *__real_cn_handle_get(struct cn_handle_table *t, uint64_t h);
 
 cs_error_t __wrap_cn_conn_open(uint16_t service, struct cn_conn **ret)
 {
@@ -62,6 +66,18 @@ cs_error_t __wrap_cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 	(void)c;
 	assert_int_equal(r->type, CN_REQ_CPG_MCAST);
 	return CS_OK;
+}
+
+void __wrap_cn_conn_mark(struct cn_conn *c, uint16_t flags)
+{
+	(void)c;
+	assert_int_equal(flags, 0);
+}
+
+void *__wrap_cn_handle_get(struct cn_handle_table *t, uint64_t h)
+{
+	__atomic_add_fetch(&n_gets, 1, __ATOMIC_RELAXED);
+	return __real_cn_handle_get(t, h);
 }
 
 static int setup(void **state)
@@ -238,6 +254,42 @@ static void on_event__compact__whole_name_or_an_error(void **state)
 	assert_int_equal(n_delivered, 1);
 }
 
+/** @return how many handles a zero-copy message has looked up */
+static unsigned send_zero_copy(void)
+{
+	n_gets = 0;
+	assert_int_equal(cpg_zcb_mcast_joined(handle, CPG_TYPE_AGREED, NULL, 0), CS_OK);
+	return n_gets;
+}
+
+static void zcb_mcast__idle_handles_of_the_process__are_not_looked_up(void **state)
+{
+	static const struct cn_ipc_page page = {.features = CN_IPC_BARRIER_MARKERS};
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
+	cpg_handle_t idle[100];
+	const size_t n_idle = sizeof idle / sizeof idle[0];
+	struct cn_cpg *last CN_LIFE_HELD = NULL;
+
+	(void)state;
+	h->common->is_registered = true;
+	assert_int_equal(cpg_join(handle, &group), CS_OK);
+	for (size_t i = 0; i < n_idle; i++) {
+		assert_int_equal(cpg_initialize(&idle[i], NULL), CS_OK);
+	}
+	assert_in_range(send_zero_copy(), 1, 2);
+	assert_int_equal(cpg_join(idle[n_idle - 1], &group), CS_OK);
+	assert_int_equal(cpg_mcast_joined(idle[n_idle - 1], CPG_TYPE_AGREED, NULL, 0), CS_OK);
+	last = cn_handle_get(&cn_cpg_handles, idle[n_idle - 1]);
+	last->life.conn->page = &page;
+	last->life.conn->common->submit.bad = true; /* it has no queue, and so no backlog */
+	const unsigned n_after_message = send_zero_copy();
+
+	assert_int_equal(send_zero_copy(), n_after_message - 1);
+	for (size_t i = 0; i < n_idle; i++) {
+		assert_int_equal(cpg_finalize(idle[i]), CS_OK);
+	}
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -247,6 +299,7 @@ int main(void)
 		T(leave__joined_again_before_it_returns__may_send),
 		T(collect__parts__heads_are_left),
 		T(on_event__compact__whole_name_or_an_error),
+		T(zcb_mcast__idle_handles_of_the_process__are_not_looked_up),
 	};
 
 	return cmocka_run_group_tests_name("cpg_lib", tests, NULL, NULL);

@@ -8,6 +8,8 @@
  * of the shortest round for itself. So a replica goes early when its followers would otherwise lack
  * that share. It never goes late, and so waits for no peer and takes no more disk space. Once the
  * voters are evenly spread, none goes early. Nothing is remembered, so that holds through restarts.
+ *
+ * A pair takes no turns: each of its snapshots stops the commits, so they had better coincide.
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -61,12 +63,12 @@ bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
 	uint64_t entry_len;
 	bool is_due;
 
-	if (d->config.own_state || applied <= d->log.snapshot.point.index ||
+	if (d->config.own_state || voters->n < 3 || applied <= d->log.snapshot.point.index ||
 		log_len * voters->n < d->host.limits.log_min) {
 		return false;
 	}
 	shortest = cn_durable_snapshot_round_len(d);
-	is_due = log_len >= shortest && voters->n > 1;
+	is_due = log_len >= shortest;
 	for (const struct cn_durable_report *r = d->reports.of; r < end; r++) {
 		shortest = follows(d, r) ? CN_MIN(shortest, r->snapshot.round_len) : shortest;
 	}

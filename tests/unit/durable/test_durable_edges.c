@@ -571,6 +571,17 @@ static void a_peer_that_is_too_old_ends_only_newcomers(void **state)
 	assert_int_equal(b->n_applied, 11);
 }
 
+/** Each snapshot of a pair stops its commits, so turns would double the pauses. */
+static void a_pair_takes_its_snapshots_together(void **state)
+{
+	(void)state;
+	begin(2);
+	while (a->n_snapshots < 3) {
+		write_some(a, 1, 1000);
+		assert_int_equal(a->n_snapshots, b->n_snapshots);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -605,6 +616,7 @@ int main(int argc, char **argv)
 		TEST(one_wrong_clock_decides_nothing),
 		TEST(a_clone_ends_whatever_its_clock),
 		TEST(a_peer_that_is_too_old_ends_only_newcomers),
+		TEST(a_pair_takes_its_snapshots_together),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

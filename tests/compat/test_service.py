@@ -98,7 +98,7 @@ def results(args):
 
 def timers_beside_the_release(args: argparse.Namespace) -> str:
     """Today's replicas log an operation before a timer, which the release's must pass over."""
-    with Chain(args, kind=args.new.kind()) as group:
+    with Chain(args, kind=args.new.kind(), options={"cancels": 1}) as group:
         group.start(1, 2)
         group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
         group.cluster.nodes[3].kind = args.old.kind()

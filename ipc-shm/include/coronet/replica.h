@@ -169,7 +169,7 @@ cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint
  *
  * @return the same at every replica: CS_OK: it never fires; CS_ERR_TIMEOUT: `time_ns` is not after
  *   the write's, so such a timer has fired or is about to; CS_ERR_NOT_EXIST: there is none;
- *   CS_ERR_BAD_OPERATION: not within apply(), or timers have not begun
+ *   CS_ERR_BAD_OPERATION: not within apply(), no `cancels_timers`, or timers have not begun
  */
 cs_error_t coronet_replica_cancel_timer(coronet_group_t group, uint64_t time_ns, uint64_t tag);
 

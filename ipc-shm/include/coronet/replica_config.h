@@ -207,9 +207,15 @@ struct coronet_replica_config {
 	bool no_reply_comparison;
 	/**
 	 * apply() calls coronet_replica_publish(). Subscribers pass over a replica without this, as
-	 * it would tell them that its writes had no results.
+	 * it would tell them that its writes had no results. It is aligned so as not to lie in the
+	 * padding of a program that was built with 0.9.0.
 	 */
-	bool publishes;
+	bool publishes __attribute__((aligned(8)));
+	/**
+	 * apply() calls coronet_replica_cancel_timer(). Every timer then fires up to one commit
+	 * later.
+	 */
+	bool cancels_timers;
 };
 
 #ifdef __cplusplus

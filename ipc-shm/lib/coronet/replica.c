@@ -167,17 +167,18 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	coronet_group_t group, const struct coronet_replica_config *config)
 {
 	struct cn_group *g = cn_group_get(group);
-	struct coronet_replica_config c;
+	struct coronet_replica_config c = {0};
 	struct cn_replica_base *r = NULL;
 	cs_error_t err;
 
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (config == NULL || config->size != sizeof c) {
+	if (config == NULL ||
+		(config->size != sizeof c && config->size != CN_REPLICA_SETTINGS_SIZE_0_9)) {
 		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM, CN_SETTINGS_SIZE_FAULT);
 	}
-	c = *config;
+	memcpy(&c, config, config->size);
 	c.backlog = c.backlog != 0 ? c.backlog : DEFAULT_BACKLOG;
 	c.timeout_ms = c.timeout_ms != 0 ? c.timeout_ms : DEFAULT_TIMEOUT_MS;
 	c.retention = c.retention != 0 ? c.retention : DEFAULT_RETENTION;
@@ -345,7 +346,11 @@ CN_PUBLIC cs_error_t coronet_replica_cancel_timer(
 {
 	struct cn_sessions *all;
 	const cs_error_t err = find_sessions(group, &all);
+	struct cn_replica_base *r;
 
+	if (cn_replay_sessions == NULL && find(group, &r) == CS_OK && !r->config.cancels_timers) {
+		return CS_ERR_BAD_OPERATION;
+	}
 	return err == CS_OK ? cn_sessions_cancel_timer(all, time_ns, tag) : err;
 }
 

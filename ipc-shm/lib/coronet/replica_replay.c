@@ -188,7 +188,7 @@ CN_PUBLIC cs_error_t coronet_replica_replay(
 	struct cn_offline dir = {.text = "directory, apply() or a restore callback is missing"};
 	cs_error_t err = CS_ERR_INVALID_PARAM;
 
-	if (config == NULL || config->size < sizeof *config) {
+	if (config == NULL || config->size < CN_REPLICA_SETTINGS_SIZE_0_9) {
 		(void)snprintf(dir.text, sizeof dir.text, CN_SETTINGS_SIZE_FAULT);
 	} else if (config->directory != NULL && config->apply != NULL &&
 		   (config->restore_begin == NULL) == (config->restore_chunk == NULL)) {

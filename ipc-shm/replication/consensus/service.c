@@ -175,6 +175,7 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.is_fit = cn_durable_is_fit(d, CN_DUTY_SERVE),
 		.vouches = cn_durable_is_fit(d, CN_DUTY_VOUCH),
 		.leads = ready && leads(d),
+		.cancels_timers = d->config.cancels_timers,
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,
 		.applied = d->apply.point.index,

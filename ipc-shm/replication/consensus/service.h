@@ -25,6 +25,7 @@ struct cn_durable_standing {
 	bool serves;          /**< and its own writes and reads move, and it keeps up */
 	bool is_fit, vouches; /**< for CN_DUTY_SERVE, and CN_DUTY_VOUCH; ready or not */
 	bool leads; /**< it is the first choice for entries that any replica could write */
+	bool cancels_timers;
 	uint64_t incarnation;
 	uint64_t first;       /**< the lowest index of its log */
 	uint64_t applied;     /**< an index */

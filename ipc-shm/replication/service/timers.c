@@ -3,8 +3,8 @@
  * Writes the entries that fire the program's timers. Every replica accepts such an entry, also for
  * a timer that it does not have, so only one whose state is beyond doubt may write it.
  *
- * A write may cancel a timer until the log's time has reached that timer's. So the entry waits for
- * that, and a CLOCK operation moves the time of an idle log on.
+ * A write may cancel a timer until the log's time has reached that timer's. So in a program that
+ * cancels, the entry waits for that, and a CLOCK operation moves the time of an idle log on.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
@@ -41,9 +41,11 @@ void cn_server_fire_timers(struct cn_server *s)
 	if (!cn_server_reached(s, s->timers_due_at + cn_server_stand_in_delay(s))) {
 		return;
 	}
-	n = cn_sessions_due_timers(s->sessions, s->standing.applied_ns, ops,
-		(size_t)CN_MIN(s->standing.allowance, TIMER_BATCH));
-	if (s->standing.applied_ns < due) {
+	const uint64_t reached = s->standing.cancels_timers ? s->standing.applied_ns : time_ns;
+
+	n = cn_sessions_due_timers(
+		s->sessions, reached, ops, (size_t)CN_MIN(s->standing.allowance, TIMER_BATCH));
+	if (reached < due) {
 		ops[n++] = (struct cn_service_op){.kind = CN_OP_CLOCK};
 	}
 	while (s->n_timers_open < n &&

@@ -14,10 +14,9 @@
  * reply, to no session, which holds the process's id; `uncompared` sets no_reply_comparison. With
  * `result_len` a write publishes the state, padded to that length, as often as its index modulo 3.
  *
- * With `renew_ms` each
- * request also sets a timer for the next multiple of that time, and cancels the one of the request
- * before, whose result enters the state. With `flood` one request sets so many timers, and the next
- * cancels them.
+ * With `renew_ms` each request also sets a timer for the next multiple of that time, and cancels
+ * the one of the request before, whose result enters the state. With `flood` one request sets so
+ * many timers, and the next cancels them. `cancels` only sets cancels_timers.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -281,6 +280,7 @@ int main(int argc, char **argv)
 	timer_ms = number_of("timer_ms");
 	renew_ms = number_of("renew_ms");
 	flood = number_of("flood");
+	config.cancels_timers = renew_ms != 0 || flood != 0 || number_of("cancels") != 0;
 	stray = number_of("stray") != 0 ? (uint64_t)getpid() : 0;
 	config.no_reply_comparison = number_of("uncompared") != 0;
 	n_chunks = CHUNKS + (number_of("ballast") << 20) / CORONET_CHUNK_MAX;

@@ -196,6 +196,7 @@ static long query(void *context, const void *data, size_t len, void *answer)
 void service_configure(const struct slot *s, struct coronet_replica_config *config)
 {
 	config->service = true;
+	config->cancels_timers = cancels;
 	config->query = query;
 	upgrade_configure(s, config);
 	config->sessions = saved[s->idx].data;

@@ -353,6 +353,28 @@ static void timer_sleeps_while_the_clocks_are_behind(void **state)
 	assert_int_equal(APPLIED(b, TIMER), 1);
 }
 
+/** Only a program that cancels timers pays an entry to move the time of an idle log on. */
+static void timer_costs_one_entry_unless_it_can_be_cancelled(void **state)
+{
+	uint64_t entries[2];
+
+	(void)state;
+	begin_service();
+	for (size_t cancels = 0; cancels < 2; cancels++) {
+		for (struct cn_bed_replica *r = a; r <= c; r++) {
+			r->d->config.cancels_timers = cancels != 0;
+		}
+		submit(x, REQUEST(.delay = CN_MS(333)));
+		cn_bed_serve(CN_MS(330));
+		entries[cancels] = b->d->apply.point.index;
+		cn_bed_serve(CN_MS(10));
+		entries[cancels] = b->d->apply.point.index - entries[cancels];
+		assert_int_equal(APPLIED(b, TIMER), cancels + 1);
+	}
+	assert_int_equal(entries[0], 1);
+	assert_int_equal(entries[1], 2);
+}
+
 static void timer_outlives_a_hung_sequencer(void **state)
 {
 	(void)state;
@@ -680,6 +702,7 @@ int main(int argc, char **argv)
 		PLAY(idle_client_leaves_a_hung_daemon),
 		PLAY(timer_fires_on_time),
 		PLAY(timer_sleeps_while_the_clocks_are_behind),
+		PLAY(timer_costs_one_entry_unless_it_can_be_cancelled),
 		PLAY(timer_outlives_a_hung_sequencer),
 		PLAY(unread_replies_end_only_their_session),
 		PLAY(client_that_never_reads_is_refused),

@@ -271,7 +271,9 @@ enum cn_exit_status cn_preflight_state(
 			return files[i].status;
 		}
 	}
-	err = can_keep_state(c->state_dir);
+	/* The start leaves an unused default alone if it cannot write there. */
+	(void)snprintf(path, sizeof path, "%s/ringid%s", c->state_dir, suffix);
+	err = c->may_stay_in_former && access(path, F_OK) != 0 ? 0 : can_keep_state(c->state_dir);
 	if (err != 0) {
 		(void)snprintf(errbuf, errlen,
 			"state directory %s: %s; the daemon must be able to write its ring id "

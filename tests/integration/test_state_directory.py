@@ -126,29 +126,29 @@ def back_over_the_link(args):
 
 
 def container(args, command=("mount", "--bind"), **variables):
-    """Only /var/lib/corosync is a volume. A package or systemd has made an empty directory."""
+    """Only /var/lib/corosync is a volume. A package or systemd has made an empty directory, and a
+    sandbox a mount point of that."""
     with Host(args, **variables) as h:
         h.path("/var/lib/coronet").mkdir()
         if command[0] == "mount":
             h.path("/var/lib/corosync").mkdir()
         h.run(1, [*command, h.nodes[1].state_dir, "/var/lib/corosync"])
+        h.run(1, ["mount", "--bind", "/var/lib/coronet", "/var/lib/coronet"])
         ring = h.up()
         h.paint()
         h.stop()
+        h.run(1, ["umount", "/var/lib/coronet"])
         shutil.rmtree(h.path("/var/lib/coronet"))
         h.resumes(ring)
 
 
-def second_volume(args):
-    """The state moves to a volume at /var/lib/coronet, and stays once it has a ring id there."""
+def later_volume(args):
+    """Once the state is in /var/lib/coronet, a volume at /var/lib/corosync does not hide it."""
     with Host(args) as h:
-        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir old new coronet; ln -s old corosync; "
-                  "mount --bind new coronet"])
         ring = h.up()
         h.paint()
         h.stop()
-        h.run(1, ["sh", "-ec", "cd /var/lib; umount coronet; mv -T new coronet"])
-        expect(h.path("/var/lib/coronet/shared_keys_1").exists(), "the new volume is unused")
+        h.run(1, ["sh", "-ec", "cd /var/lib; rm -rf corosync; mkdir old; ln -s old corosync"])
         h.resumes(ring)
 
 
@@ -221,6 +221,18 @@ def reboot(args, is_embedded=True, **variables):
         return re.search(r"Copied the state in \S+ to (\S+)\.", h.log_text(1))[1]
 
 
+def check_of_a_read_only_default(args):
+    """`coronetd -t` accepts it exactly while the start would stay in the old directory."""
+    def check():
+        return h.run(1, [h.kind.daemon, "-t", "-c", h.nodes[1].conf], check=False).returncode
+
+    with Host(args) as h:
+        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir coronet empty; mount -o bind,ro empty coronet"])
+        expect_equal("the check of an unused default", check(), 0)
+        h.path("/var/lib/empty/ringid_1").write_bytes(bytes(8))
+        expect(check() != 0, "a default with a ring id is accepted")
+
+
 def read_only(args):
     """Root's embedded node under ProtectSystem=strict: without a StateDirectory, with one and a
     reboot, and at last unconfined."""
@@ -248,10 +260,10 @@ if __name__ == "__main__":
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
         ("container with the unit",
          lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
-        ("second volume", second_volume), ("full disk", full_disk),
+        ("later volume", later_volume), ("full disk", full_disk),
         ("other directory", other_directory),
         ("other directory after a return", lambda args: other_directory(args, True)),
         ("back over the link", back_over_the_link), ("package swap", package_swap),
         ("reboot, embedded", reboot), ("reboot, a daemon", lambda args: reboot(args, False)),
-        ("read-only /var/lib", read_only),
+        ("read-only /var/lib", read_only), ("read-only default", check_of_a_read_only_default),
         ("reboot, in a unit", lambda args: reboot(args, STATE_DIRECTORY="/var/lib/orders"))])

@@ -299,7 +299,7 @@ static bool mounts_corosync_state(void)
 	return is_mount_or_link(CN_CONF_COROSYNC_STATE_DIR) &&
 	       access(CN_CONF_COROSYNC_STATE_DIR, W_OK) == 0 &&
 	       !is_same_directory(CN_CONF_COROSYNC_STATE_DIR, CN_CONF_STATE_DIR) &&
-	       !is_mount_or_link(CN_CONF_STATE_DIR) && !has_ring_id(CN_CONF_STATE_DIR);
+	       !has_ring_id(CN_CONF_STATE_DIR);
 }
 
 static bool has_read_only_state(void)

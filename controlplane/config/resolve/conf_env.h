@@ -31,8 +31,8 @@ struct cn_conf_env {
 	bool is_embedded;        /**< the node runs in an application */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
-	/** Corosync's state directory is a mount point or a link; ours is neither, and has no ring
-	 * id. So the former may be a container's volume, and ours would end with the container. */
+	/** Corosync's state directory is a mount point or a link, and ours has no ring id. So the
+	 * former may be a container's volume, and ours would end with the container. */
 	bool mounts_corosync_state;
 	/** CN_CONF_STATE_DIR lies on a read-only mount, as under ProtectSystem=strict. */
 	bool has_read_only_state;

@@ -505,8 +505,25 @@ void cn_conn_mark(struct cn_conn *c, uint16_t flags)
 	if ((flags != 0 || s->submit.head != s->marker_end) &&
 		submit(c, &req, flags != 0 ? RESERVE : 0, false) == CS_OK) {
 		s->marker_end = s->submit.head;
+		s->n_markers++;
 	}
 	cn_lock_release(&s->submit_lock);
+}
+
+bool cn_conn_may_mark(struct cn_conn *c, uint32_t batch)
+{
+	struct cn_conn_common *s = c->common;
+	bool may_mark;
+
+	lock_submit(c);
+	if (s->n_markers >= batch &&
+		s->submit.cap - cn_spsc_var_room(&s->submit) <= s->submit.head - s->batch_pos) {
+		s->batch_pos = s->submit.head;
+		s->n_markers = 0;
+	}
+	may_mark = s->n_markers < batch;
+	cn_lock_release(&s->submit_lock);
+	return may_mark;
 }
 
 /*

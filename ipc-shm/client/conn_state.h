@@ -38,6 +38,8 @@ struct cn_conn_common {
 	struct cn_spsc_var_prod submit;
 	uint64_t call_pos;   /**< where the last request with an answer begins in the ring */
 	uint64_t marker_end; /**< where the last marker ends */
+	uint64_t batch_pos;  /**< where the present batch of markers begins */
+	uint32_t n_markers;  /**< in that batch */
 
 	/** Guards the deliver ring and all below. Not held while a callback runs. */
 	struct cn_lock dispatch_lock;

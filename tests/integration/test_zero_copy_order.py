@@ -13,7 +13,7 @@ import sys
 import harness
 import checks
 import vsrun
-from checks import expect_equal, expect_safe
+from checks import expect, expect_equal, expect_safe
 
 PROGRAM = os.path.join(harness.LIB, "zero_copy_order.py")
 # The handle of another process, and one that has no zero-copy buffer.
@@ -84,12 +84,19 @@ def random_lists(args):
             play_both_ways(play, [message() for _ in range(rng.randrange(2, 40))])
 
 
-def a_burst(args):
-    """Two handles take turns, each more often than the daemon keeps barriers of calls apart."""
+def a_backlog_is_limited(args):
+    """Other clients wait for it, so the library refuses a message, and takes it later."""
     with sender(args) as play:
-        play_both_ways(play, [(OTHER, "zcb", SHORT), (1, "zcb", SHORT)] * 1000)
+        for _ in range(3):
+            n_sent = play([(OTHER, "zcb", SHORT), (1, "zcb", SHORT)] * 1000, True)
+            expect(200 <= n_sent <= 1000, f"{n_sent} messages were accepted")
+
+
+def a_burst(args):
+    with sender(args) as play:
+        expect_equal("the accepted messages", play([(1, "zcb", SHORT)] * 2000, False), 2000)
 
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__.replace("_", " "), part) for part in (
-        long_then_short, random_lists, a_burst)])
+        long_then_short, random_lists, a_backlog_is_limited, a_burst)])

@@ -6,7 +6,17 @@
  */
 #include "ipc-shm/lib/cpg/cpg_handle.h"
 
+#include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
+
+#include <time.h>
+
+/** The node's other clients wait for all unsent zero-copy messages, and for a full queue that takes
+ * seconds. So a marker of each batch waits until the batch before the last has been sent. */
+#define BATCH_MARKERS 240u
+/** A marker waits this long, since Corosync takes a burst without CS_ERR_TRY_AGAIN. */
+#define NAPS   2000u
+#define NAP_NS 50000L
 
 static bool takes_markers(const struct cn_conn *c)
 {
@@ -69,11 +79,20 @@ static bool mark_other_handles(const struct cn_cpg *h)
 
 cs_error_t cn_cpg_barrier_begin(struct cn_cpg *h)
 {
+	struct cn_conn *c = h->life.conn;
+
 	if (!cn_cpg_barrier_prepare(h)) {
 		return await_barrier(h);
 	}
+	for (unsigned i = 0; !cn_conn_may_mark(c, BATCH_MARKERS); i++) {
+		(void)cn_aside_relieve(c); /* the messages may wait for events to go out */
+		if (i == NAPS) {
+			return cn_conn_is_dead(c, true) ? CS_ERR_LIBRARY : CS_ERR_TRY_AGAIN;
+		}
+		(void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+	}
 	if (mark_other_handles(h)) {
-		cn_conn_mark(h->life.conn, CN_REQ_CPG_AFTER_PROCESS);
+		cn_conn_mark(c, CN_REQ_CPG_AFTER_PROCESS);
 	}
 	return CS_OK;
 }

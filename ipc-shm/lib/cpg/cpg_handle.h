@@ -102,7 +102,7 @@ bool cn_cpg_barrier_prepare(struct cn_cpg *h);
  * Orders the handle's next message behind those of the process's other handles. Without markers it
  * waits for the daemon.
  *
- * @return as cn_conn_call()
+ * @return CS_OK; CS_ERR_TRY_AGAIN: too many of its barriers are unsent; otherwise as cn_conn_call()
  * @role any
  */
 CN_MUST_CHECK cs_error_t cn_cpg_barrier_begin(struct cn_cpg *h);

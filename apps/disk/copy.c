@@ -34,7 +34,7 @@ uint64_t cn_copy_seal(void)
 		cn_copy.is_clipped ? (struct cn_checkpoint){0} : cn_copy.applied;
 
 	cn_blocks_seal(cn_copy.origin == CN_VOLUME_CHECKPOINTED ? &at : NULL);
-	return at.index;
+	return cn_migration_is_outdated() ? 0 : at.index;
 }
 
 /** Takes a checkpoint while requests wait. */
@@ -91,12 +91,52 @@ static void make_room(const struct cn_record *record)
 	}
 }
 
+/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
+static void restore_begin(void *context)
+{
+	(void)context;
+	if (cn_copy.origin == CN_VOLUME_IMAGE) {
+		cn_volume_refuse_image();
+	}
+	pthread_mutex_lock(&cn_table_lock);
+	cn_repair_note_applied(NULL, 0);
+	cn_reclaim_await(0, CN_NO_BLOCK);
+	cn_freeze_lose_all();
+	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
+		cn_volume_set_aside();
+	}
+	cn_migration_trust_volume();
+	pthread_mutex_unlock(&cn_table_lock);
+	cn_copy.n_restores++;
+	cn_copy.applied = (struct cn_checkpoint){0};
+	cn_copy.origin = CN_VOLUME_CHECKPOINTED;
+	cn_copy.is_clipped = false;
+	store_checkpoint();
+	pthread_mutex_lock(&cn_table_lock);
+	cn_blocks_resize(0);
+	cn_blocks_resize(cn_copy_size());
+	end_change();
+}
+
+/** An outdated volume's replica begins at index 0, so its log can fill it as a snapshot does. */
+static void begin_replay(void)
+{
+	if (!cn_volume_has_whole_log()) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"the volume is outdated, and its log begins with an image; adopt it again");
+	}
+	restore_begin(NULL);
+}
+
 enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 {
 	enum cn_record_verdict verdict = CN_RECORD_INVALID;
 	struct cn_record record = {0};
 	struct cn_record written = {0};
 
+	if (cn_migration_is_outdated()) {
+		begin_replay();
+	}
 	if (cn_record_decode(write->data, write->len, &record)) {
 		verdict = cn_record_judge(&cn_copy.applied.state, &record, write->index);
 	}
@@ -126,7 +166,7 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 	return verdict;
 }
 
-/** A snapshot must have every write up to its index, which a clipped volume may lack. */
+/** A snapshot must have every write up to its index, which a clipped or old volume may lack. */
 static bool snapshot_begin(void *context)
 {
 	static bool has_refused;
@@ -139,7 +179,7 @@ static bool snapshot_begin(void *context)
 	}
 	has_refused = cn_copy.is_clipped;
 	snapshot = (struct snapshot){.state = cn_copy.applied.state, .end = cn_copy_size()};
-	return !cn_copy.is_clipped;
+	return !cn_copy.is_clipped && !cn_migration_is_outdated();
 }
 
 /** A chunk may be up to half zeros, or scattered blocks would each cost a round trip. */
@@ -210,32 +250,6 @@ static long snapshot_read(void *context, void *buf)
 static void snapshot_end(void *context)
 {
 	(void)context;
-}
-
-/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
-static void restore_begin(void *context)
-{
-	(void)context;
-	if (cn_copy.origin == CN_VOLUME_IMAGE) {
-		cn_volume_refuse_image();
-	}
-	pthread_mutex_lock(&cn_table_lock);
-	cn_repair_note_applied(NULL, 0);
-	cn_reclaim_await(0, CN_NO_BLOCK);
-	cn_freeze_lose_all();
-	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
-		cn_volume_set_aside();
-	}
-	pthread_mutex_unlock(&cn_table_lock);
-	cn_copy.n_restores++;
-	cn_copy.applied = (struct cn_checkpoint){0};
-	cn_copy.origin = CN_VOLUME_CHECKPOINTED;
-	cn_copy.is_clipped = false;
-	store_checkpoint();
-	pthread_mutex_lock(&cn_table_lock);
-	cn_blocks_resize(0);
-	cn_blocks_resize(cn_copy_size());
-	end_change();
 }
 
 /** Writes no block of zeros, so that the volume is as sparse as the snapshot's source. */
@@ -351,6 +365,7 @@ void cn_copy_open(struct coronet_replica_config *config)
 	cn_migration_open(cn_copy.origin, &found);
 	cn_repair_note_applied(NULL, cn_copy.applied.index);
 	config->own_state = true;
+	config->state_index = cn_migration_is_outdated() ? 0 : cn_copy.applied.index;
 	config->snapshot_begin = snapshot_begin;
 	config->snapshot_read = snapshot_read;
 	config->snapshot_end = snapshot_end;

@@ -27,7 +27,8 @@ extern struct cn_copy {
 	bool is_clipped;
 } cn_copy;
 
-/** Opens the volume; sets digest() and the snapshots' callbacks but restore_end(). @role owner */
+/** Opens the volume; sets `state_index`, digest() and the snapshots' callbacks but restore_end().
+ * @role owner */
 void cn_copy_open(struct coronet_replica_config *config);
 
 /** Applies a record of the log. @return what has become of it @role owner */

@@ -10,6 +10,8 @@
 #include "apps/disk/settings.h"
 
 #define CN_N_WITNESSES 24u
+/** A `label_index` that no volume reaches, so that each start finds it outdated. */
+#define CN_OUTDATED UINT64_MAX
 
 enum cn_index_form {
 	CN_INDEX_EMPTY,

@@ -57,6 +57,9 @@ enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end)
 	uint64_t found[CN_READ_BLOCKS_MAX];
 
 	pthread_mutex_lock(&cn_table_lock);
+	if (cn_migration_is_outdated()) {
+		result = CN_MIGRATION_POSTPONED; /* the hashes would vouch for old data */
+	}
 	while (result != CN_MIGRATION_POSTPONED &&
 		(block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end) {
 		const size_t n = cn_disk_min(end - block, CN_READ_BLOCKS_MAX);
@@ -113,7 +116,7 @@ static void keep_evidence(const struct cn_index *found)
 {
 	uint8_t bytes[CN_BLOCK_LEN];
 
-	cn_blocks_evidence.label_index = cn_device_checkpoint().index; /* 0 for a file */
+	cn_migration_trust_volume();
 	for (size_t i = 0; i < CN_N_WITNESSES; i++) {
 		const uint64_t block = found->witnesses[i].number - 1;
 
@@ -159,37 +162,33 @@ static void begin_migration(const struct cn_index *found)
 	store_table(&found->checkpoint);
 }
 
-static bool has_unhashed_blocks(void)
+bool cn_migration_is_outdated(void)
 {
-	const uint64_t end = cn_volume_n_blocks();
-	uint64_t block = 0;
-
-	while ((block = cn_table_find(block, end, CN_BLOCK_UNKNOWN)) < end &&
-		cn_table_get(block) != CN_BLOCK_UNHASHED) {
-		block = cn_table_run_end(block);
-	}
-	return block < end;
+	return cn_blocks_evidence.label_index == CN_OUTDATED;
 }
 
-/**
- * No hash would show which of the unhashed blocks are old, and the peers may have no tables. So
- * such a volume loses its checkpoint, and is kept until another node has filled this one.
- */
-static void repair_outdated(void)
+void cn_migration_trust_volume(void)
 {
-	if (has_unhashed_blocks()) {
-		cn_index_clear();
-		/* For an adoption. Beside a checkpoint it would hide that the volume is old. */
-		cn_own_log_repair();
-		cn_disk_exit(CN_EXIT_FAILED,
-			"the volume is older than `index`, as if put back from a copy; "
-			"start nbdkit again, and the other nodes fill it. If all nodes say "
-			"this, adopt the best volume");
-	}
-	nbdkit_error("%s: the volume lacks a write, and is repaired from the log, then from "
-		     "other nodes; check the medium, unless it was put back from a copy",
+	cn_blocks_evidence.label_index = cn_device_checkpoint().index; /* 0 for a file */
+}
+
+/** The mark is stored first, since the log's records overwrite what shows that the volume is old.
+ */
+static void repair_outdated(const struct cn_index *found)
+{
+	cn_blocks_evidence.label_index = CN_OUTDATED;
+	store_table(&found->checkpoint);
+	nbdkit_error(
+		"%s: the volume is older than `index`, and is repaired from the log; check the "
+		"medium, unless it was put back from a copy",
 		cn_settings.dir);
-	cn_own_log_repair();
+	if (cn_own_log_repair(found)) {
+		cn_migration_trust_volume();
+		return;
+	}
+	nbdkit_error("%s: the volume is still outdated, so this node waits until it is filled "
+		     "again. If all nodes wait, adopt the best volume",
+		cn_settings.dir);
 }
 
 /**
@@ -237,12 +236,8 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		cn_table_set(0, found->form != CN_INDEX_EMPTY ? cn_volume_n_blocks() : 0,
 			CN_BLOCK_UNFREED);
 	} else if (found->is_outdated || cn_own_log_proves_outdated(found)) {
-		nbdkit_error(
-			"%s: the volume is older than `index`, as if put back from a copy; it is "
-			"repaired from the other nodes once they have their tables",
-			cn_settings.dir);
 		cn_table_set(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN);
-		store_table(&found->checkpoint);
+		repair_outdated(found);
 	} else if (found->form != CN_INDEX_TABLE) {
 		begin_migration(found);
 	} else {
@@ -251,7 +246,7 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		cn_blocks_suspect = found->evidence.blocks[0] - 1;
 		if (cn_device_checkpoint().index < found->evidence.label_index ||
 			cn_own_log_proves_write_lost(found)) {
-			repair_outdated();
+			repair_outdated(found);
 		}
 	}
 }

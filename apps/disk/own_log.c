@@ -3,6 +3,7 @@
 #include "apps/disk/own_log.h"
 
 #include <coronet/coronet.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define N_SUSPECTS (1 + CN_N_WITNESSES)
@@ -126,7 +127,36 @@ bool cn_own_log_proves_write_lost(const struct cn_index *found)
 	return has_unexplained_suspect(suspects, found);
 }
 
-void cn_own_log_repair(void)
+/** @param context a bit for each block, which is set if the volume may be ahead of the table */
+static void note_change(void *context, const struct coronet_write *write)
 {
-	(void)read_own_log(0, write_again, NULL); /* the peers repair the rest */
+	uint8_t *is_ahead = context;
+	struct cn_record record;
+	uint64_t end;
+
+	if (!decode_change(write, &record)) {
+		return;
+	}
+	end = cn_disk_min(cn_blocks_up_to(record.offset + record.len), cn_volume_n_blocks());
+	for (uint64_t block = record.offset / CN_BLOCK_LEN;
+		(block = cn_table_find(block, end, CN_BLOCK_DATA)) < end; block++) {
+		is_ahead[block / 8] |= (uint8_t)(1u << block % 8);
+	}
+}
+
+bool cn_own_log_repair(const struct cn_index *found)
+{
+	const uint64_t end = cn_volume_n_blocks();
+	uint8_t *is_ahead = calloc(end / 8 + 1, 1);
+	uint8_t bytes[CN_BLOCK_LEN];
+	bool is_sound = read_own_log(0, write_again, NULL) && is_ahead != NULL &&
+			cn_table_find(0, end, CN_BLOCK_UNKNOWN) == end &&
+			read_own_log(found->checkpoint.index, note_change, is_ahead);
+
+	for (uint64_t block = 0;
+		is_sound && (block = cn_table_find(block, end, CN_BLOCK_DATA)) < end; block++) {
+		is_sound = (is_ahead[block / 8] >> block % 8 & 1) || has_its_hash(block, bytes);
+	}
+	free(is_ahead);
+	return is_sound;
 }

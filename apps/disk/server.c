@@ -323,7 +323,6 @@ static coronet_group_t join_group(const char *name)
 
 static void start_replica(void)
 {
-	replica_config.state_index = cn_copy.applied.index;
 	cn_nbd_server.group = join_group(cn_settings.group);
 	if (coronet_replicate(cn_nbd_server.group, &replica_config) != CS_OK) {
 		cn_disk_exit(CN_EXIT_FAILED, "cannot become a replica: %s",

@@ -322,6 +322,11 @@ static bool replica_has(const char *prefix)
 	return found;
 }
 
+bool cn_volume_has_whole_log(void)
+{
+	return !replica_has("snapshot-");
+}
+
 uint64_t cn_volume_data_len(void)
 {
 	struct stat st;
@@ -447,7 +452,7 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}
-		if (replica_has("snapshot-")) {
+		if (!cn_volume_has_whole_log()) {
 			return CN_VOLUME_UNKNOWN;
 		}
 		if (!replica_has("segment-")) {

@@ -40,6 +40,9 @@ enum cn_volume_origin {
  */
 enum cn_volume_origin cn_volume_open(struct cn_index *ret);
 
+/** @return true if the log begins with an empty disk @role owner */
+bool cn_volume_has_whole_log(void);
+
 /** Opens or makes a file in the directory, and evicts its pages. @return its fd @role owner */
 int cn_volume_open_beside(const char *name);
 

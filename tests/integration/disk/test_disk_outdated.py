@@ -5,7 +5,6 @@ stays. Its node must never serve the old data, and no crash may look like that."
 
 import concurrent.futures
 import contextlib
-import errno
 import fcntl
 import os
 import pathlib
@@ -39,14 +38,22 @@ def old_copies(volumes, *nodes):
     return copies
 
 
-def their_reads_are_right_at_once(disk, _args):
-    """Node 1 has a file, and node 2 a device. Their logs have only the later writes."""
+def the_only_sound_volume_is_kept(disk, _args):
+    """Node 1 has a file, and node 2 a device. Their logs have only the later writes. If they
+    served while node 3 is down, it would come to need their snapshot."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, 1, 2)
         volumes.trim_logs()
-        volumes.stop(1, 2)
+        volumes.stop(*NODES)
         volumes.put_back(copies)
         disk.start(1, 2)
+        disk.kill_servers(1, 2)  # the log has mended the block that has given them away
+        disk.start(1, 2)
+        client = connect(disk, 1, b"readonly")
+        client.send(nbd.READ, length=1)
+        expect_safe(not select.select([client.socket], [], [], 3)[0], "old volumes serve")
+        disk.start(3)
+        expect_equal("the read's error", client.error(), 0)
         volumes.verify()
         volumes.expect_repairs(1, 2)
 
@@ -151,7 +158,7 @@ def a_device_from_before_its_adoption(disk, args):
 
 
 def three_old_volumes_lose_nothing(disk, _args):
-    """Reads fail where the logs do not help, until one node has its current volume again."""
+    """The logs do not help, so all wait until one node has its current volume again."""
     with Volumes(disk, [2]) as volumes:
         copies = old_copies(volumes, *NODES)
         volumes.trim_logs()
@@ -159,10 +166,7 @@ def three_old_volumes_lose_nothing(disk, _args):
         current = volumes.copy(1)
         volumes.put_back(copies)
         disk.start(*NODES)
-        for node in NODES:
-            client = connect(disk, node, b"readonly")
-            client.expect(0, volumes.content[:MIB])
-            client.request(nbd.READ, MIB, errno.EIO, length=512)
+        expect(all("adopt the best" in disk.errors(node) for node in NODES), "no remedy is logged")
         disk.kill_servers(1)
         volumes.put_back(current)
         disk.start(1)
@@ -295,7 +299,7 @@ def power_failures_raise_no_alarm(disk, args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    short = [their_reads_are_right_at_once, they_are_repaired_without_a_read,
+    short = [the_only_sound_volume_is_kept, they_are_repaired_without_a_read,
              later_writes_do_not_hide_it, kills_raise_no_alarm, power_failures_raise_no_alarm,
              a_volume_that_is_ahead_fills_a_peer]
     long = [another_disks_image, a_device_from_before_the_disk_grew,

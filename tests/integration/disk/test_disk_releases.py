@@ -148,12 +148,9 @@ def volumes_are_put_back_during_their_migration(disk, args):
         disk.kill_servers(1, 2)
         model.set("read_mb_per_s", None)
         volumes.put_back(copies)
-        for node in 1, 2:
-            disk.start(node)
-            expect_end(disk, node, "older than `index`")
-        expect_safe(volumes.copy(1)[1][:4096] == volumes.content[:4096], "the log's write is lost")
-        disk.start(1)
+        disk.start(1, 2)
         volumes.verify()
+        volumes.expect_repairs(1, 2)
 
 
 def a_migration_takes_its_room_first(disk, args):

@@ -201,7 +201,11 @@ static uint64_t end_of_chunk(uint64_t offset)
 	return end;
 }
 
-/** Zeros are left out. A block that this node lacks is named, and the peer repairs it later. */
+/**
+ * Zeros are left out. A block that this node lacks is named, and the peer repairs it later. A peer
+ * without a repair would refuse that snapshot for ever, so beside one it fails, and another is
+ * asked.
+ */
 static long snapshot_read(void *context, void *buf)
 {
 	uint8_t *data = (uint8_t *)buf + CN_RECORD_HEADER_MAX;
@@ -233,6 +237,9 @@ static long snapshot_read(void *context, void *buf)
 	chunk.len = cn_blocks_read(&(struct cn_reading){0}, data, end - chunk.offset, chunk.offset);
 	if (chunk.len == 0) {
 		cn_blocks_suspect = chunk.offset / CN_BLOCK_LEN;
+		if (!cn_repair_has_all_running()) {
+			return -1;
+		}
 		pthread_mutex_lock(&cn_table_lock);
 		end = cn_table_get(chunk.offset / CN_BLOCK_LEN) == CN_BLOCK_UNKNOWN
 			      ? cn_table_run_end(chunk.offset / CN_BLOCK_LEN)

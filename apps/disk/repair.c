@@ -37,6 +37,7 @@ static struct repair {
 	cn_repair_send_fn *send;
 	_Atomic uint64_t history;
 	_Atomic uint32_t n_voters;
+	_Atomic uint32_t n_running; /**< of the voters */
 	_Atomic uint32_t n_peers;
 	uint32_t n_silent;  /**< peers that have not answered since a round has timed out */
 	uint64_t timed_out; /**< the last such round */
@@ -132,6 +133,16 @@ void cn_repair_set_peers(uint32_t n_peers)
 bool cn_repair_has_peers(void)
 {
 	return repair.n_peers != 0;
+}
+
+void cn_repair_set_running(uint32_t n_voters)
+{
+	repair.n_running = n_voters;
+}
+
+bool cn_repair_has_all_running(void)
+{
+	return repair.n_peers + 1 >= repair.n_running;
 }
 
 /** @return a block's entry, without what is this node's own business */

@@ -59,6 +59,12 @@ void cn_repair_set_peers(uint32_t n_peers);
 /** @return true if that is not 0 @role any */
 bool cn_repair_has_peers(void);
 
+/** So many voters run, with a repair or without. @role any */
+void cn_repair_set_running(uint32_t n_voters);
+
+/** @return false if one of them gets no messages, as a release without a table @role any */
+bool cn_repair_has_all_running(void);
+
 /** Ends and begins rounds. @return when to call it again at the latest [ms] @role owner */
 uint64_t cn_repair_tick(uint64_t now_ms);
 

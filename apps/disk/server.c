@@ -239,6 +239,10 @@ static void settle_currency(const struct coronet_replica_status *status)
 	cn_repair_set_current(
 		is_current ? (cn_copy.applied.state.fence_server + 2 * status->epoch) | 1 : 0,
 		status->voters);
+	/* An election does not tell who runs, and a snapshot's transfer outlives it. */
+	if (status->replicas != 0) {
+		cn_repair_set_running(status->replicas);
+	}
 }
 
 /** Compares size= with the disk's, and logs it if that is due. @return a descriptor to sleep on */

@@ -253,6 +253,26 @@ def the_first_node_ends_at_a_bad_sector(disk, args):
         volumes.verify()
 
 
+def a_damaged_donor_strands_no_old_node(disk, args):
+    """Node 3 runs 0.9.0, and needs a snapshot while only node 1 can give one."""
+    with Volumes(disk) as volumes:
+        disk.plugins = dict.fromkeys((2, 3), released_plugin(disk, args))
+        disk.start(*NODES)
+        volumes.write(1, 5 * MIB, 4096)
+        volumes.write(1, 0, 4096)
+        disk.kill_servers(3)
+        volumes.trim_logs()
+        disk.kill_servers(2)
+        with volumes.paths[1].open("r+b") as f:
+            os.pwrite(f.fileno(), b"damaged", 5 * MIB)
+        disk.start(3)
+        time.sleep(2)
+        disk.start(2)
+        client = connect(disk, 3, b"readonly")
+        client.socket.settimeout(30)
+        client.expect(0, volumes.content)
+
+
 def a_migration_without_room_changes_nothing(disk, args):
     os.mkdir(disk.dir(1))
     disk.cluster.run(1, ["mount", "-t", "tmpfs", "-o", "size=100M", "none", disk.dir(1)])
@@ -328,7 +348,7 @@ def main():
         the_majority_corrects_earlier_damage,
         an_outdated_volume_gets_no_hashes, two_old_files_outvote_nobody,
         the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
-        a_new_disk_beside_an_unfenced_node,
+        a_damaged_donor_strands_no_old_node, a_new_disk_beside_an_unfenced_node,
         an_unfenced_disk_is_upgraded)] + [
         part(function, 8 * SIZE, (), totem=TOTEM) for function in (
             a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,

@@ -466,20 +466,27 @@ static bool others_are_majority(void)
 
 /**
  * Has a damaged block repaired. If the other nodes are a majority, and none of them repairs, a
- * client is better served there than by waiting here.
+ * client is better served there than by waiting here. One that only reads gets an error, since
+ * the node's end would cut off the clients that write.
  *
  * @param n_alone counts this read's tries in a row without a peer
  * @return 0: read it again
  */
-static int await_repair(const struct cn_reading *how, uint64_t offset, unsigned *n_alone)
+static int await_repair(const struct cn_connection *client, const struct cn_reading *how,
+	uint64_t offset, unsigned *n_alone)
 {
 	const enum cn_repair_outcome outcome =
 		how->is_beyond_repair ? CN_REPAIR_LOST : cn_upkeep_repair(offset / CN_BLOCK_LEN);
 
-	*n_alone = outcome == CN_REPAIR_UNANSWERED && how->view == NULL && !cn_repair_has_peers()
-			   ? *n_alone + 1
-			   : 0;
+	*n_alone = outcome == CN_REPAIR_UNANSWERED && !cn_repair_has_peers() ? *n_alone + 1 : 0;
 	if (*n_alone > ALONE_NS / REPAIR_PAUSE_NS && others_are_majority()) {
+		if (client->is_read_only) {
+			nbdkit_error("%s: a read fails at byte %" PRIu64
+				     ", since no other node has a table to repair it from; read "
+				     "through another node",
+				cn_settings.dir, offset);
+			return -EIO;
+		}
 		cn_disk_exit(CN_EXIT_FAILED,
 			"cannot read byte %" PRIu64
 			" of the disk, and no other node has a table to "
@@ -511,7 +518,7 @@ int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, ui
 		n = rc == 0 ? cn_blocks_read(&how, (uint8_t *)buf + done, len - done, offset + done)
 			    : 0;
 		if (rc == 0 && cn_nbd_server_count_setbacks() == n_setbacks && (done += n) < len) {
-			rc = await_repair(&how, offset + done, &n_alone);
+			rc = await_repair(client, &how, offset + done, &n_alone);
 		}
 	}
 	return rc;

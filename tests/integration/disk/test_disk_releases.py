@@ -235,7 +235,7 @@ def two_old_files_outvote_nobody(disk, args):
 
 
 def the_first_node_ends_at_a_bad_sector(disk, args):
-    """Nobody can repair it, so its client has to move."""
+    """Nobody can repair it, so its client has to move. A mere reader gets an error."""
     with Volumes(disk) as volumes:
         model = Model(disk, args.build)
         start_old(disk, args)
@@ -243,6 +243,7 @@ def the_first_node_ends_at_a_bad_sector(disk, args):
         volumes.stop(1)
         model.set("bad_sector", 512, [1])
         upgrade(disk, 1)
+        connect(disk, 1, b"readonly").request(nbd.READ, 0, errno.EIO, length=4096)
         client = connect(disk, 1)
         disk.kill_servers(2)
         client.send(nbd.READ, length=4096)

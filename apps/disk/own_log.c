@@ -149,14 +149,16 @@ bool cn_own_log_repair(const struct cn_index *found)
 	const uint64_t end = cn_volume_n_blocks();
 	uint8_t *is_ahead = calloc(end / 8 + 1, 1);
 	uint8_t bytes[CN_BLOCK_LEN];
-	bool is_sound = read_own_log(0, write_again, NULL) && is_ahead != NULL &&
-			cn_table_find(0, end, CN_BLOCK_UNKNOWN) == end &&
-			read_own_log(found->checkpoint.index, note_change, is_ahead);
+	const bool is_known = read_own_log(0, write_again, NULL) && is_ahead != NULL &&
+			      cn_table_find(0, end, CN_BLOCK_UNKNOWN) == end &&
+			      read_own_log(found->checkpoint.index, note_change, is_ahead);
+	unsigned n_wrong = 0;
 
 	for (uint64_t block = 0;
-		is_sound && (block = cn_table_find(block, end, CN_BLOCK_DATA)) < end; block++) {
-		is_sound = (is_ahead[block / 8] >> block % 8 & 1) || has_its_hash(block, bytes);
+		is_known && n_wrong < 2 && (block = cn_table_find(block, end, CN_BLOCK_DATA)) < end;
+		block++) {
+		n_wrong += !(is_ahead[block / 8] >> block % 8 & 1) && !has_its_hash(block, bytes);
 	}
 	free(is_ahead);
-	return is_sound;
+	return is_known && n_wrong < 2;
 }

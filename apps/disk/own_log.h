@@ -23,8 +23,8 @@ bool cn_own_log_proves_write_lost(const struct cn_index *found);
  * Writes all of the log's records again to the blocks that lack their hashes. The other nodes'
  * volumes may be old copies too.
  *
- * @return true if each block then has its hash, or a record after the checkpoint. To tell that, it
- *   reads the volume's data up to the first block that has neither
+ * @return true if all blocks but one then have their hash, or a record after the checkpoint; a
+ *   single wrong block is damage. It reads the volume's data up to the second that has neither
  * @role owner
  */
 bool cn_own_log_repair(const struct cn_index *found);

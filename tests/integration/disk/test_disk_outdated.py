@@ -58,6 +58,20 @@ def the_only_sound_volume_is_kept(disk, _args):
         volumes.expect_repairs(1, 2)
 
 
+def one_damaged_block_is_no_old_volume(disk, _args):
+    """It is the last that was written, and the log has only a part of it. A refill could erase the
+    last sound copies of other blocks, and a single node would wait for ever."""
+    with Volumes(disk) as volumes:
+        disk.start(*NODES)
+        volumes.write(1, 2 * MIB, 512)
+        volumes.stop(1)
+        with volumes.paths[1].open("r+b") as f:
+            os.pwrite(f.fileno(), b"damage", 2 * MIB + 2000)
+        disk.start(1)
+        volumes.verify()
+        expect("still outdated" not in disk.errors(1), "the node is filled again")
+
+
 def they_are_repaired_without_a_read(disk, _args):
     """Node 1's table is put back with its volume."""
     with Volumes(disk, [2]) as volumes:
@@ -301,7 +315,7 @@ def main():
     args = vsrun.arguments(__doc__)
     short = [the_only_sound_volume_is_kept, they_are_repaired_without_a_read,
              later_writes_do_not_hide_it, kills_raise_no_alarm, power_failures_raise_no_alarm,
-             a_volume_that_is_ahead_fills_a_peer]
+             a_volume_that_is_ahead_fills_a_peer, one_damaged_block_is_no_old_volume]
     long = [another_disks_image, a_device_from_before_the_disk_grew,
             a_device_from_before_its_adoption, a_device_from_before_its_log_was_lost,
             three_old_volumes_lose_nothing, an_old_volume_gives_no_peer_its_bytes]

@@ -172,6 +172,12 @@ void cn_migration_trust_volume(void)
 	cn_blocks_evidence.label_index = cn_device_checkpoint().index; /* 0 for a file */
 }
 
+/** A table that was put back with its volume lacks the root, and so shows no block to be old. */
+static bool knows_no_block(void)
+{
+	return cn_table_get(0) == CN_BLOCK_UNKNOWN && cn_table_run_end(0) >= cn_volume_n_blocks();
+}
+
 /** The mark is stored first, since the log's records overwrite what shows that the volume is old.
  */
 static void repair_outdated(const struct cn_index *found)
@@ -179,8 +185,8 @@ static void repair_outdated(const struct cn_index *found)
 	cn_blocks_evidence.label_index = CN_OUTDATED;
 	store_table(&found->checkpoint);
 	nbdkit_error(
-		"%s: the volume is older than `index`, and is repaired from the log; check the "
-		"medium, unless it was put back from a copy",
+		"%s: the volume or its table does not match `index`, and is repaired from the log; "
+		"check the medium, unless it was put back from a copy",
 		cn_settings.dir);
 	if (cn_own_log_repair(found)) {
 		cn_migration_trust_volume();
@@ -235,7 +241,7 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 		/* A device still has the data of an unfinished restore. */
 		cn_table_set(0, found->form != CN_INDEX_EMPTY ? cn_volume_n_blocks() : 0,
 			CN_BLOCK_UNFREED);
-	} else if (found->is_outdated || cn_own_log_proves_outdated(found)) {
+	} else if (found->is_outdated || cn_own_log_proves_outdated(found) || knows_no_block()) {
 		cn_table_set(0, cn_volume_n_blocks(), CN_BLOCK_UNKNOWN);
 		repair_outdated(found);
 	} else if (found->form != CN_INDEX_TABLE) {

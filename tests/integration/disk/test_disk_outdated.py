@@ -40,12 +40,13 @@ def old_copies(volumes, *nodes):
 
 def the_only_sound_volume_is_kept(disk, _args):
     """Node 1 has a file, and node 2 a device. Their logs have only the later writes. If they
-    served while node 3 is down, it would come to need their snapshot."""
+    served while node 3 is down, it would come to need their snapshot. Node 2's table is old too."""
     with Volumes(disk, [2]) as volumes:
-        copies = old_copies(volumes, 1, 2)
+        copies, table = old_copies(volumes, 1, 2), disk.file(2, "table").read_bytes()
         volumes.trim_logs()
         volumes.stop(*NODES)
         volumes.put_back(copies)
+        disk.file(2, "table").write_bytes(table)
         disk.start(1, 2)
         disk.kill_servers(1, 2)  # the log has mended the block that has given them away
         disk.start(1, 2)
@@ -56,6 +57,7 @@ def the_only_sound_volume_is_kept(disk, _args):
         expect_equal("the read's error", client.error(), 0)
         volumes.verify()
         volumes.expect_repairs(1, 2)
+        expect("still outdated" in disk.errors(2), "node 2 has not noticed its old table")
 
 
 def one_damaged_block_is_no_old_volume(disk, _args):

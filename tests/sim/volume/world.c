@@ -229,6 +229,10 @@ void cn_node_restart(struct cn_disk_node *node)
 		node->code->cn_settings->size = cn_world.first_size;
 		node->medium.n_steps = cn_draw(4) == 0 ? 1 + (uint32_t)cn_draw(60) : 0;
 		node->code->cn_copy_open(&node->config);
+		/* The replica of an outdated volume begins anew, and the log fills it. */
+		if (node->config.state_index != node->code->cn_copy->applied.index) {
+			node->config.restore_begin(NULL);
+		}
 		cn_world.marks[CN_MARK_CUT_STARTS] += node->medium.is_off;
 	} while (node->medium.is_off);
 	node->medium.n_steps = 0;

@@ -30,7 +30,7 @@ SKIPPED = 77
 TIMEOUT, TIMEOUT_FULL = 3600, 7200
 # A short form that still runs so long after the deadline is ended, and fails [s]. Otherwise CI
 # would stop the whole job, and the report would be lost.
-GRACE = 5 * 60
+GRACE = 3 * 60
 # A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
 # computes for 10 s can take minutes.
 MESON_TIMEOUT_FACTOR = 20

@@ -28,6 +28,10 @@ def reserved():
         if before < WANTED:
             write(sysctls / "compact_memory", 1)
             write(pool, WANTED)
+        if size() < WANTED:  # after the builds, cached files can leave too few whole pages
+            write(sysctls / "drop_caches", 3)
+            write(sysctls / "compact_memory", 1)
+            write(pool, WANTED)
         yield size()
     finally:
         if before < WANTED:

@@ -19,7 +19,7 @@
 static struct cn_ipc_page page;
 static struct cn_fake_service svc = {.api = &cn_desk_api};
 static struct cn_fake_client clients[N_CLIENTS];
-static struct cn_desk *desk;
+static struct cn_desk *poller;
 static cn_ns now;
 /** Each message holds its number. */
 static uint32_t n_submitted;
@@ -68,28 +68,28 @@ static void call(unsigned client, uint16_t flags)
 
 	put(client, CN_REQ_CPG_LOCAL_GET, flags, "-", 1);
 	while (clients[client].c->replies == before) {
-		(void)cn_desk_poll(desk, now);
+		(void)cn_desk_poll(poller, now);
 	}
 }
 
 /** Sends what may be sent without another poll, and checks its order. */
 static void send_in_order(void)
 {
-	for (const struct cn_out *out; (out = cn_desk_next(desk)) != NULL; n_sent++) {
+	for (const struct cn_out *out; (out = cn_desk_next(poller)) != NULL; n_sent++) {
 		uint32_t number;
 
 		memcpy(&number, out->body, sizeof number);
 		assert_int_equal(number, n_sent);
-		cn_desk_sent(desk);
+		cn_desk_sent(poller);
 	}
-	cn_desk_check(desk);
+	cn_desk_check(poller);
 }
 
 static void send_all_in_order(void)
 {
 	do {
 		send_in_order();
-	} while (cn_desk_poll(desk, now) != 0);
+	} while (cn_desk_poll(poller, now) != 0);
 	assert_int_equal(n_sent, n_submitted);
 }
 
@@ -101,17 +101,17 @@ static int setup(void **state)
 	(void)state;
 	page = (struct cn_ipc_page){0};
 	now = n_submitted = n_sent = 0;
-	assert_int_equal(cn_desk_open(&conf, &desk), 0);
-	assert_int_equal(cn_desk_service(desk, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
+	assert_int_equal(cn_desk_open(&conf, &poller), 0);
+	assert_int_equal(cn_desk_service(poller, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
 	for (unsigned i = 0; i < N_CLIENTS; i++) {
 		struct cn_client *c;
 
 		cn_fake_client_open(&clients[i], 1ull << 32 | i, CN_SERVICE_CPG);
 		c = clients[i].c;
 		c->pid = i;
-		assert_int_equal(cn_desk_doorbell_add(desk, cn_wake_fd(&c->doorbell), c->id), 0);
+		assert_int_equal(cn_desk_doorbell_add(poller, cn_wake_fd(&c->doorbell), c->id), 0);
 		cn_desk_command(
-			desk, &(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = c});
+			poller, &(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = c});
 		call(i, i != PLAIN ? CN_REQ_CPG_WILL_MARK : 0);
 	}
 	return 0;
@@ -120,7 +120,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	cn_desk_close(desk);
+	cn_desk_close(poller);
 	for (unsigned i = 0; i < N_CLIENTS; i++) {
 		cn_fake_client_close(&clients[i]);
 	}
@@ -146,7 +146,7 @@ static void poll__a_burst_of_many_clients__reads_one_marker_of_each(void **state
 	for (unsigned i = 0; i < 100 * PLAIN; i++) {
 		submit_marked(i * i % 97 % PLAIN);
 	}
-	assert_int_not_equal(cn_desk_poll(desk, now), 0);
+	assert_int_not_equal(cn_desk_poll(poller, now), 0);
 	assert_in_range(searched(), 1, PLAIN * CN_SPSC_VAR_BYTES(sizeof n_submitted));
 	send_all_in_order();
 }
@@ -159,7 +159,7 @@ static void poll__a_marker_behind_a_long_queue__is_searched_in_steps(void **stat
 	}
 	mark(0, 0);
 	submit(PLAIN);
-	assert_int_not_equal(cn_desk_poll(desk, now), 0);
+	assert_int_not_equal(cn_desk_poll(poller, now), 0);
 	assert_in_range(searched(), 1, 2000 * CN_SPSC_VAR_BYTES(sizeof n_submitted));
 	send_all_in_order();
 }
@@ -174,10 +174,10 @@ static void arm__an_unfinished_search__prevents_the_sleep(void **state)
 	}
 	mark(0, 0);
 	submit_marked(1);
-	while (cn_desk_poll(desk, now) != 0) {
+	while (cn_desk_poll(poller, now) != 0) {
 	}
 	send_in_order();
-	assert_true(n_sent == n_submitted || !cn_desk_arm(desk));
+	assert_true(n_sent == n_submitted || !cn_desk_arm(poller));
 	send_all_in_order();
 }
 
@@ -191,7 +191,7 @@ static void order__more_markers_than_barriers__is_kept(void **state)
 			submit(PLAIN);
 			call(PLAIN, 0);
 		}
-		(void)cn_desk_poll(desk, now);
+		(void)cn_desk_poll(poller, now);
 	}
 	send_all_in_order();
 }
@@ -216,13 +216,13 @@ static void order__a_held_client__delays_nobody_until_it_resumes(void **state)
 	submit_marked(1);
 	n_submitted = 0;
 	submit_marked(0);
-	(void)cn_desk_poll(desk, now);
+	(void)cn_desk_poll(poller, now);
 	cn_desk_api.hold(clients[1].c);
 	send_in_order();
 	assert_int_equal(n_sent, 1);
 	n_submitted = 2;
 	submit_marked(0);
-	(void)cn_desk_poll(desk, now);
+	(void)cn_desk_poll(poller, now);
 	cn_desk_api.resume(clients[1].c);
 	send_all_in_order();
 }
@@ -239,9 +239,9 @@ static void order__a_flood_of_false_markers__starves_nobody(void **state)
 			submit(0);
 			put(0, CN_REQ_CPG_BARRIER, 0, &oldest, sizeof oldest);
 		}
-		(void)cn_desk_poll(desk, now);
-		assert_non_null(cn_desk_next(desk));
-		cn_desk_sent(desk);
+		(void)cn_desk_poll(poller, now);
+		assert_non_null(cn_desk_next(poller));
+		cn_desk_sent(poller);
 	}
 	assert_int_equal(clients[1].c->kept, 0);
 }
@@ -249,8 +249,8 @@ static void order__a_flood_of_false_markers__starves_nobody(void **state)
 static void park_all(void)
 {
 	now += 2 * CN_DESK_PARK_NS;
-	assert_int_equal(cn_desk_poll(desk, now), 0);
-	assert_int_equal(desk->idle.parked.n, N_CLIENTS);
+	assert_int_equal(cn_desk_poll(poller, now), 0);
+	assert_int_equal(poller->idle.parked.n, N_CLIENTS);
 	submit(PLAIN);
 	call(PLAIN, 0);
 	send_all_in_order();
@@ -262,7 +262,7 @@ static void poll__many_idle_clients__searches_few_of_them(void **state)
 
 	(void)state;
 	park_all();
-	CN_LIST_FOREACH (struct cn_client, c, &desk->markers.registered, marking) {
+	CN_LIST_FOREACH (struct cn_client, c, &poller->markers.registered, marking) {
 		n_searched++;
 	}
 	assert_in_range(n_searched, 0, N_CLIENTS / 4);
@@ -279,7 +279,7 @@ static void order__a_marker_of_an_idle_client__precedes_later_messages(void **st
 		if (i % 2 == 0) {
 			call(PLAIN, 0);
 		} else {
-			assert_int_not_equal(cn_desk_poll(desk, now), 0);
+			assert_int_not_equal(cn_desk_poll(poller, now), 0);
 		}
 		send_all_in_order();
 	}

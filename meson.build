@@ -1,5 +1,5 @@
 project('coronet', 'c',
-  version: '0.9.0',
+  version: '0.10.0',
   license: 'BSD-3-Clause',
   meson_version: '>=0.63.0',
   default_options: ['c_std=gnu17', 'cpp_std=gnu++17', 'warning_level=2',

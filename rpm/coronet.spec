@@ -13,7 +13,7 @@
 %global __requires_exclude (lib(cfg|cmap|coronet.*|corosync_common|cpg|quorum|sam|votequorum)[.)])
 
 Name:           coronet
-Version:        0.9.0
+Version:        0.10.0
 Release:        1%{?dist}
 Summary:        Cluster engine that is compatible with Corosync
 # The second is for XXH3, which is compiled in from the header of xxHash.

@@ -3,7 +3,9 @@
 #include "apps/disk/blocks.h"
 
 #include "apps/disk/journal.h"
+#include "apps/disk/recent.h"
 #include "apps/disk/reclaim.h"
+#include "apps/disk/repair.h"
 
 #include <string.h>
 
@@ -198,10 +200,15 @@ static void change_range(uint64_t offset, uint64_t len, const uint8_t *data, uin
 	if (data == NULL) {
 		cn_freeze_keep_entries(first, first + n);
 		cn_table_set(first, first + n, erased);
+		cn_recent_note(first, first + n, erased, NULL);
 		cn_reclaim_wake();
 	} else if (len != 0) {
 		cn_freeze_save(first, first + n);
 		cn_volume_write(data + head, first, n);
+		if (cn_recent_covers(first, first + n)) {
+			cn_recent_note(first, first + n, CN_BLOCK_UNKNOWN, NULL);
+		}
+		cn_journal_note_replaced(first, first + n, data + head);
 		for (uint64_t i = 0; i < n; i++) {
 			cn_table_set(first + i, first + i + 1,
 				cn_table_hash(data + head + i * CN_BLOCK_LEN, first + i));
@@ -244,6 +251,9 @@ void cn_blocks_seal(const struct cn_checkpoint *checkpoint)
 		.root = cn_table_write(),
 		.evidence = cn_blocks_evidence};
 	cn_journal_seal();
+	if (checkpoint != NULL) {
+		cn_recent_seal(cn_repair_is_current());
+	}
 	pthread_mutex_unlock(&cn_table_lock);
 }
 
@@ -267,5 +277,6 @@ void cn_blocks_commit(void)
 	}
 	last_index = next_index;
 	cn_journal_release();
+	cn_recent_release();
 	pthread_mutex_unlock(&checkpoint_lock);
 }

@@ -2,6 +2,8 @@
 /* The held blocks and their file; see journal.h. */
 #include "apps/disk/journal.h"
 
+#include "apps/disk/recent.h"
+
 #include <endian.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,6 +24,9 @@ static uint64_t held_numbers[CN_JOURNAL_BLOCKS]; /**< again, for a fast search *
 static _Atomic size_t n_held;
 static size_t n_sealed;
 static bool has_stored_blocks = true;
+/** The blocks that the file may have: those of the last checkpoint, and of one that is open. */
+static uint64_t filed_numbers[2 * CN_JOURNAL_BLOCKS];
+static size_t n_filed;
 
 void cn_journal_open(void)
 {
@@ -38,6 +43,23 @@ void cn_journal_recover(void)
 		if (block < cn_volume_n_blocks() &&
 			cn_table_get(block) == cn_table_hash(sealed[i].data, block)) {
 			cn_volume_write(sealed[i].data, block, 1);
+			filed_numbers[n_filed++] = block;
+		}
+	}
+}
+
+void cn_journal_note_replaced(uint64_t block, uint64_t end, const uint8_t *data)
+{
+	static const uint8_t zeros[CN_BLOCK_LEN];
+
+	for (size_t i = 0; i < n_filed; i++) {
+		const uint64_t filed = filed_numbers[i];
+
+		if (filed >= block && filed < end) {
+			const uint8_t *bytes =
+				data != NULL ? data + (filed - block) * CN_BLOCK_LEN : zeros;
+
+			cn_recent_note(filed, filed + 1, cn_table_hash(bytes, filed), bytes);
 		}
 	}
 }
@@ -56,12 +78,14 @@ static size_t idx_of_held(uint64_t block)
 void cn_journal_hold(uint64_t block, const void *data)
 {
 	const size_t idx = idx_of_held(block);
+	const uint64_t hash = cn_table_hash(data, block);
 
 	n_held += idx == n_held;
 	held_numbers[idx] = block;
 	held[idx].number = htole64(block);
 	memcpy(held[idx].data, data, CN_BLOCK_LEN);
-	cn_table_set(block, block + 1, cn_table_hash(data, block));
+	cn_table_set(block, block + 1, hash);
+	cn_recent_note(block, block + 1, hash, data);
 }
 
 void cn_journal_drop(uint64_t block, uint64_t end)
@@ -106,6 +130,8 @@ void cn_journal_seal(void)
 {
 	n_sealed = n_held;
 	memcpy(sealed, held, n_held * sizeof *held);
+	memcpy(filed_numbers + n_filed, held_numbers, n_sealed * sizeof *held_numbers);
+	n_filed += n_sealed;
 }
 
 void cn_journal_write(void)
@@ -127,6 +153,11 @@ void cn_journal_write(void)
  */
 void cn_journal_release(void)
 {
+	pthread_mutex_lock(&cn_table_lock);
+	memmove(filed_numbers, filed_numbers + n_filed - n_sealed,
+		n_sealed * sizeof *filed_numbers);
+	n_filed = n_sealed;
+	pthread_mutex_unlock(&cn_table_lock);
 	for (size_t i = n_sealed; i-- > 0;) {
 		const uint64_t block = le64toh(sealed[i].number);
 		const void *data;

@@ -16,6 +16,15 @@ void cn_journal_open(void);
 /** Writes those of its blocks to the volume that have the table's hashes. @role owner */
 void cn_journal_recover(void);
 
+/**
+ * The volume has new bytes in a range. cn_journal_recover() would put the file's blocks back there,
+ * and only the log's replay undoes that. So this notes those blocks' new bytes for an adoption.
+ *
+ * @param data NULL: zeros
+ * @role owner
+ */
+void cn_journal_note_replaced(uint64_t block, uint64_t end, const uint8_t *data);
+
 /** Gives a block new bytes, and the table their hash. @role owner */
 void cn_journal_hold(uint64_t block, const void *data);
 

@@ -1,10 +1,10 @@
 # The replicated disk: a plugin for nbdkit, its unit, and its resource agent for Pacemaker.
 # apps/examples joins these files in this order, so their static names must differ.
 disk_store_sources = files('settings.h', 'record.h', 'index.h', 'device.h', 'volume.h', 'table.h',
-  'journal.h', 'freeze.h', 'reclaim.h', 'blocks.h', 'repair.h', 'own_log.h', 'migration.h',
-  'staleness.h', 'copy.h', 'privacy.h', 'privacy.c', 'settings.c', 'record.c', 'index.c',
-  'device.c', 'volume.c', 'table.c', 'journal.c', 'freeze.c', 'reclaim.c', 'blocks.c',
-  'repair.c', 'own_log.c', 'migration.c', 'staleness.c', 'copy.c')
+  'recent.h', 'journal.h', 'freeze.h', 'reclaim.h', 'blocks.h', 'repair.h', 'own_log.h',
+  'migration.h', 'staleness.h', 'copy.h', 'privacy.h', 'privacy.c', 'settings.c', 'record.c',
+  'index.c', 'device.c', 'volume.c', 'table.c', 'recent.c', 'journal.c', 'freeze.c', 'reclaim.c',
+  'blocks.c', 'repair.c', 'own_log.c', 'migration.c', 'staleness.c', 'copy.c')
 disk_sources = disk_store_sources + files('census.h', 'upkeep.h', 'server.h', 'condition.h',
   'connection.h', 'census.c', 'upkeep.c', 'server.c', 'condition.c', 'connection.c', 'plugin.c')
 dep_nbdkit = dependency('nbdkit', required: false)

@@ -6,6 +6,7 @@
 #include "apps/disk/device.h"
 #include "apps/disk/journal.h"
 #include "apps/disk/own_log.h"
+#include "apps/disk/recent.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +15,9 @@
 
 #define PROGRESS_MS 30000u /**< between the lines in the log */
 #define KEEP_TRIMS  "keep-trims"
+
+/** At an adoption: the user has said so, an earlier start has adopted it, or a restore follows. */
+static bool is_own_volume;
 
 static void store_table(const struct cn_checkpoint *checkpoint)
 {
@@ -87,8 +91,42 @@ enum cn_migration_result cn_migration_hash(uint64_t block, uint64_t end)
 	return result;
 }
 
-/** @param keeps_trims what the table calls trimmed stays so */
-static void adopt_blocks(uint64_t block, size_t n, bool keeps_trims)
+/** The volume may be a backup, to which the node's trims and held blocks do not belong. */
+static void require_own_volume(uint64_t block, const char *conflict)
+{
+	if (!is_own_volume) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"the volume has data at byte %" PRIu64
+			" that `table` calls %s. If the volume is this node's own, "
+			"create the file `" KEEP_TRIMS "` beside it, and the table counts. "
+			"To take the volume as it is, remove `table`",
+			block * CN_BLOCK_LEN, conflict);
+	}
+}
+
+static void enter_change(const struct cn_change *change, const void *data)
+{
+	(void)data;
+	cn_table_set(change->block, change->end, change->entry);
+	if (cn_table_load() >= 100) {
+		store_table(NULL);
+	}
+}
+
+/** The table has all changes by now, so a block that a later one has replaced has another entry. */
+static void write_held_block(const struct cn_change *change, const void *data)
+{
+	uint8_t found[CN_BLOCK_LEN];
+
+	if (data != NULL && cn_table_get(change->block) == change->entry &&
+		(!cn_volume_read(found, change->block, 1, CN_FROM_CACHE) ||
+			memcmp(found, data, sizeof found) != 0)) {
+		require_own_volume(change->block, "overwritten");
+		cn_volume_write(data, change->block, 1);
+	}
+}
+
+static void adopt_blocks(uint64_t block, size_t n)
 {
 	uint64_t found[CN_READ_BLOCKS_MAX];
 
@@ -96,16 +134,11 @@ static void adopt_blocks(uint64_t block, size_t n, bool keeps_trims)
 	for (size_t i = 0; i < n; i++, block++) {
 		const uint64_t kept = cn_table_get(block);
 
-		if (found[i] == kept || ((kept & CN_BLOCK_UNFREED) && keeps_trims)) {
+		if (found[i] == kept || ((kept & CN_BLOCK_UNFREED) && is_own_volume)) {
 			continue;
 		}
 		if ((kept & CN_BLOCK_UNFREED) && found[i] != 0) {
-			cn_disk_exit(CN_EXIT_REFUSED,
-				"the volume has data at byte %" PRIu64
-				" that `table` calls trimmed. If the volume is this node's own, "
-				"create the file `" KEEP_TRIMS "` beside it, and that data reads "
-				"as zeros. To take the volume as it is, remove `table`",
-				block * CN_BLOCK_LEN);
+			require_own_volume(block, "trimmed");
 		}
 		cn_table_set(block, block + 1, found[i]);
 	}
@@ -200,26 +233,29 @@ static void repair_outdated(const struct cn_index *found)
 /**
  * The medium may still have trimmed data, which only the old table tells. But the volume may also
  * be a backup from before those trims, which that table would erase. Only the user knows which.
- *
- * @param keeps_trims the user has said so, an earlier start has adopted it, or a restore follows
  */
-static void adopt_volume(uint64_t old_root, bool keeps_trims)
+static void adopt_volume(uint64_t old_root)
 {
 	const uint64_t end = cn_volume_n_blocks();
 
 	cn_table_begin(old_root);
-	cn_table_begin(cn_table_find(0, end, CN_BLOCK_UNFREED) != end ? old_root : 0);
+	if (cn_recent_replay(enter_change)) {
+		(void)cn_recent_replay(write_held_block);
+	} else if (cn_table_find(0, end, CN_BLOCK_UNFREED) == end) {
+		cn_table_begin(0);
+	}
 	for (uint64_t block = 0, hole = 0, n;
 		(block = cn_table_find(block, cn_volume_next_data(block), CN_BLOCK_NONZERO)) < end;
 		block += n) {
 		hole = hole > block ? hole : cn_disk_max(cn_volume_next_hole(block), block + 1);
 		n = cn_disk_min(hole - block, CN_READ_BLOCKS_MAX);
-		adopt_blocks(block, n, keeps_trims);
+		adopt_blocks(block, n);
 		if (cn_table_load() >= 100) {
 			store_table(NULL);
 		}
 	}
 	store_table(NULL);
+	cn_recent_clear();
 }
 
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found)
@@ -232,12 +268,16 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 	(void)snprintf(mark, sizeof mark, "%s/" KEEP_TRIMS, cn_settings.dir);
 	is_marked = unlink(mark) == 0;
 	cn_journal_open();
+	cn_recent_open();
 	if (origin == CN_VOLUME_IMAGE || origin == CN_VOLUME_UNKNOWN) {
-		adopt_volume(old_root, is_marked || origin == CN_VOLUME_UNKNOWN);
+		is_own_volume = is_marked || origin == CN_VOLUME_UNKNOWN;
+		adopt_volume(old_root);
 		return;
 	}
 	cn_table_begin(found->root);
+	cn_recent_vouch();
 	if (origin == CN_VOLUME_EMPTY) {
+		cn_recent_clear();
 		/* A device still has the data of an unfinished restore. */
 		cn_table_set(0, found->form != CN_INDEX_EMPTY ? cn_volume_n_blocks() : 0,
 			CN_BLOCK_UNFREED);

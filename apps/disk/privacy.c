@@ -31,8 +31,8 @@ static void shut_out_others(int directory, const char *name, mode_t type)
 
 void cn_privacy_restrict(int directory)
 {
-	static const char *const files[] = {
-		"volume", "volume.unknown", "index", "device", "table", "journal", NULL};
+	static const char *const files[] = {"volume", "volume.unknown", "index", "device", "table",
+		"journal", "recent.0", "recent.1", NULL};
 	static const char *const folders[] = {".", "..", "replica", "lost+found", NULL};
 	struct dirent **entries = NULL;
 	const int n = scandirat(directory, ".", &entries, NULL, NULL);

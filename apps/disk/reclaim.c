@@ -3,6 +3,8 @@
 #include "apps/disk/reclaim.h"
 
 #include "apps/disk/freeze.h"
+#include "apps/disk/journal.h"
+#include "apps/disk/recent.h"
 #include "apps/disk/repair.h"
 
 static struct reclaim {
@@ -49,6 +51,10 @@ static void erase_run(uint64_t block, uint64_t next_data, uint64_t step)
 		/* The run may fill a page whose stored copy a start still needs; see table.h. */
 		cn_table_set(block, block + 1, 0);
 		cn_table_set(block + 1, end, 0);
+		/* Later writes there are not noted, and an adoption must not take them for trimmed.
+		 */
+		cn_recent_note(block, end, 0, NULL);
+		cn_journal_note_replaced(block, end, NULL);
 	} else {
 		reclaim.next = CN_NO_BLOCK;
 		reclaim.is_woken |= is_erased;

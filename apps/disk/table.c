@@ -295,6 +295,16 @@ void cn_table_copy_root(uint64_t root)
 	cn_disk_write(table_fd, &root, sizeof root, 0, "write the table");
 }
 
+bool cn_table_write_head(const void *data, size_t len)
+{
+	return pwrite(table_fd, data, len, sizeof root_entry) == (ssize_t)len;
+}
+
+bool cn_table_read_head(void *buf, size_t len)
+{
+	return pread(table_fd, buf, len, sizeof root_entry) == (ssize_t)len;
+}
+
 void cn_table_sync(void)
 {
 	cn_disk_require(fdatasync(table_fd) == 0, "sync the table");

@@ -78,6 +78,12 @@ void cn_table_evict(void);
 /** Keeps the root in the file too, for the adoption of a volume without its `index`. @role any */
 void cn_table_copy_root(uint64_t root);
 
+/** Keeps a few bytes behind that copy, for recent.h. @return false if it cannot @role owner */
+bool cn_table_write_head(const void *data, size_t len);
+
+/** Reads those bytes. @return false if it cannot @role owner */
+bool cn_table_read_head(void *buf, size_t len);
+
 /** Makes what was written survive a power failure. @role any */
 void cn_table_sync(void);
 

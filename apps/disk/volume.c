@@ -337,9 +337,14 @@ uint64_t cn_volume_data_len(void)
 	return fstat(volume_fd, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
 }
 
+int cn_volume_try_beside(const char *name)
+{
+	return openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+}
+
 int cn_volume_open_beside(const char *name)
 {
-	const int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	const int fd = cn_volume_try_beside(name);
 	char what[32];
 
 	(void)snprintf(what, sizeof what, "open the %s", name);

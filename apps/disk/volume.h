@@ -46,6 +46,9 @@ bool cn_volume_has_whole_log(void);
 /** Opens or makes a file in the directory, and evicts its pages. @return its fd @role owner */
 int cn_volume_open_beside(const char *name);
 
+/** Only opens or makes it. @return its fd, or -1 @role owner */
+int cn_volume_try_beside(const char *name);
+
 /** Ends the node with the steps for adopting an image. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_image(void);
 

@@ -176,6 +176,73 @@ def adoption_asks_about_trimmed_data(disk, args):
     everywhere(disk, 0, b"x" * SIZE)
 
 
+def crash_and_adopt(disk, args, meddle):
+    """Node 1 dies right after its last writes, and loses its log. Its medium cannot erase.
+    Returns the content that was acknowledged."""
+    def change(offset, length, byte):
+        content[offset:offset + length] = byte * length
+        if byte == b"\0":
+            client.request(nbd.TRIM, offset, length=length)
+        else:
+            client.write(offset, byte * length)
+
+    Model(disk, args.build)
+    client, content = fill(disk), bytearray(b"x" * SIZE)
+    change(2 * MIB, MIB, b"\0")
+    write_until_checkpoints(disk, client, 0)
+    for step in ((0, 512, b"a"), (4096, 512, b"b"), (MIB, 12288, b"\0"), (MIB + 512, 512, b"c"),
+                 (4096, 4096, b"x"), (MIB + 4096, 4096, b"d"), (2 * MIB, 4096, b"e")):
+        change(*step)
+    disk.kill_servers(*NODES)
+    shutil.rmtree(disk.file(1, "replica"))
+    meddle()
+    volume = disk.file(1, "volume").read_bytes()
+    disk.file(1, "index").unlink()
+    coronet(disk, "replica", "create", "disk", f"{disk.dir(1)}/replica")
+    if disk.file(1, "table").exists():
+        disk.start(1)
+        expect_end(disk, 1, "create the file `keep-trims`")
+        expect(disk.file(1, "volume").read_bytes() == volume, "a refused volume is changed")
+        disk.file(1, "keep-trims").touch()
+    disk.start(1)
+    return content
+
+
+def adoption_after_a_crash_has_every_write(disk, args):
+    content = crash_and_adopt(disk, args, lambda: None)
+    everywhere(disk, 0, content)
+
+
+def a_start_without_a_log_keeps_the_last_writes(disk, args):
+    """The unit restarts the node before anybody adopts its volume."""
+    def restart():
+        disk.start(1)
+        stop(disk, 1)
+        shutil.rmtree(disk.file(1, "replica"))
+
+    content = crash_and_adopt(disk, args, restart)
+    everywhere(disk, 0, content)
+
+
+def adoption_ignores_torn_changes(disk, args):
+    """The files lack their last three changes, one of which has replaced a held block."""
+    def tear():
+        for file in disk.file(1, "table").parent.glob("recent.*"):
+            os.truncate(file, max(file.stat().st_size - 96, 0))
+
+    crash_and_adopt(disk, args, tear)
+    everywhere(disk, 4096, b"x" * 4096)
+
+
+def a_backup_gets_no_writes_of_the_crashed_node(disk, args):
+    def put_back():
+        disk.file(1, "volume").write_bytes(b"x" * SIZE)
+        disk.file(1, "table").unlink()
+
+    crash_and_adopt(disk, args, put_back)
+    everywhere(disk, 0, b"x" * SIZE)
+
+
 def a_lost_index_needs_no_answer(disk, args):
     """The other nodes fill the volume again."""
     Model(disk, args.build)
@@ -244,6 +311,8 @@ def main():
             a_device_that_cannot_erase_is_not_written, a_backup_holds_up_nobody,
             a_backup_keeps_no_reserved_space, a_reservation_outlasts_an_earlier_trim,
             adoption_asks_about_trimmed_data, a_lost_index_needs_no_answer,
+            adoption_after_a_crash_has_every_write, a_start_without_a_log_keeps_the_last_writes,
+            adoption_ignores_torn_changes, a_backup_gets_no_writes_of_the_crashed_node,
             freeing_spares_the_stored_table)),
         part(a_large_disk_is_trimmed, 4096 * GIB, (), totem=TOTEM)])
 

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -25,13 +27,14 @@ struct cn_undo {
 };
 
 struct cn_media cn_media;
-static const char *const names[CN_N_FILES] = {"volume", "table", "journal", "index"};
+static const char *const names[CN_N_FILES] = {
+	"volume", "table", "journal", "index", "recent.0", "recent.1"};
 
-static const char *path_of(const struct cn_medium *m, enum cn_file file)
+static const char *path_of(const struct cn_medium *m, const char *name)
 {
-	static char path[sizeof m->dir + 16];
+	static char path[sizeof m->dir + 32];
 
-	(void)snprintf(path, sizeof path, "%s/%s", m->dir, names[file]);
+	(void)snprintf(path, sizeof path, "%s/%s", m->dir, name);
 	return path;
 }
 
@@ -40,16 +43,30 @@ void cn_medium_open(struct cn_medium *m)
 	*m = (struct cn_medium){.dir = "/dev/shm/sim_volume.XXXXXX", .losing = CN_N_FILES};
 	cn_assert(mkdtemp(m->dir) != NULL);
 	for (enum cn_file file = 0; file < CN_N_FILES; file++) {
-		m->fds[file] = open(path_of(m, file), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+		m->fds[file] = open(path_of(m, names[file]), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 		m->unreadable[file] = UINT64_MAX;
 		cn_assert(m->fds[file] >= 0);
 	}
 }
 
+void cn_medium_touch(const struct cn_medium *m, const char *name)
+{
+	cn_assert(close(open(path_of(m, name), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)) == 0);
+}
+
+void cn_medium_found_group(const struct cn_medium *m)
+{
+	cn_assert(ftruncate(m->fds[CN_FILE_INDEX], 0) == 0);
+	cn_assert(mkdir(path_of(m, "replica"), 0700) == 0);
+	cn_medium_touch(m, "replica/replica.state");
+}
+
 void cn_medium_close(struct cn_medium *m)
 {
+	(void)unlink(path_of(m, "replica/replica.state"));
+	(void)rmdir(path_of(m, "replica"));
 	for (enum cn_file file = 0; file < CN_N_FILES; file++) {
-		cn_assert(close(m->fds[file]) == 0 && unlink(path_of(m, file)) == 0);
+		cn_assert(close(m->fds[file]) == 0 && unlink(path_of(m, names[file])) == 0);
 	}
 	cn_assert(rmdir(m->dir) == 0);
 	free(m->undo);
@@ -70,6 +87,7 @@ void cn_medium_restart(struct cn_medium *m, uint32_t loss_ppm)
 					  u->offset) > 0);
 		}
 	}
+	m->n_boots += loss_ppm != 0;
 	m->is_off = false;
 	m->n_steps = 0;
 }
@@ -133,7 +151,7 @@ WRAP(int, openat64, int dir_fd, const char *name, int flags, mode_t mode)
 	while (file < CN_N_FILES && strcmp(name, names[file]) != 0) {
 		file++;
 	}
-	if (fd >= 0) {
+	if (fd >= 0 && strcmp(name, "replica") != 0) { /* which the node closes itself */
 		cn_assert(m->n_opened < sizeof m->opened / sizeof *m->opened);
 		m->opened[m->n_opened].fd = fd;
 		m->opened[m->n_opened++].file = file;
@@ -143,7 +161,15 @@ WRAP(int, openat64, int dir_fd, const char *name, int flags, mode_t mode)
 
 WRAP(int, open64, const char *path, int flags)
 {
-	return __wrap_openat64(AT_FDCWD, path, flags, 0);
+	int fd;
+
+	if (strstr(path, "/boot_id") == NULL) {
+		return __wrap_openat64(AT_FDCWD, path, flags, 0);
+	}
+	fd = memfd_create("boot_id", MFD_CLOEXEC);
+	cn_assert(dprintf(fd, "%036u", cn_media.present->n_boots) > 0);
+	cn_assert(lseek(fd, 0, SEEK_SET) == 0);
+	return fd;
 }
 
 WRAP(ssize_t, pread64, int fd, void *buf, size_t len, off_t offset)
@@ -160,7 +186,10 @@ WRAP(ssize_t, pread64, int fd, void *buf, size_t len, off_t offset)
 	return pread(fd, buf, len, offset);
 }
 
-/** It writes up to the end of a block, so that the power can fail within a longer write. */
+/**
+ * It writes up to the end of a block, so that the power can fail within a longer write. The files
+ * of recent.h would take that for a full file system.
+ */
 WRAP(ssize_t, pwrite64, int fd, const void *data, size_t len, off_t offset)
 {
 	struct cn_medium *m = cn_media.present;
@@ -171,7 +200,12 @@ WRAP(ssize_t, pwrite64, int fd, const void *data, size_t len, off_t offset)
 	if (file == CN_N_FILES) {
 		return pwrite(fd, data, len, offset);
 	}
-	len = len < in_block ? len : in_block;
+	if (file >= CN_FILE_RECENT_0 && m->is_full) {
+		m->is_full = false;
+		errno = ENOSPC;
+		return -1;
+	}
+	len = len < in_block || file >= CN_FILE_RECENT_0 ? len : in_block;
 	cn_media.yield(0, 0);
 	if (!take_step()) {
 		return (ssize_t)len;

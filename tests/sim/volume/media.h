@@ -10,7 +10,15 @@
 
 #include <stddef.h>
 
-enum cn_file { CN_FILE_VOLUME, CN_FILE_TABLE, CN_FILE_JOURNAL, CN_FILE_INDEX, CN_N_FILES };
+enum cn_file {
+	CN_FILE_VOLUME,
+	CN_FILE_TABLE,
+	CN_FILE_JOURNAL,
+	CN_FILE_INDEX,
+	CN_FILE_RECENT_0,
+	CN_FILE_RECENT_1,
+	CN_N_FILES
+};
 
 enum cn_erasing { CN_ERASES_TO_ZEROS, CN_ERASES_NOT, CN_ERASES_TO_GARBAGE, CN_N_ERASINGS };
 
@@ -24,6 +32,8 @@ struct cn_medium {
 	enum cn_file losing;
 	uint64_t unreadable[CN_N_FILES]; /**< a block until it is written; or UINT64_MAX */
 	uint32_t n_lost_writes;
+	uint32_t n_boots; /**< after which something unsynced may have been lost */
+	bool is_full;     /**< for the files of recent.h, until the next write to one */
 	struct cn_undo *undo;
 	size_t n_undo, undo_cap;
 	uint32_t n_opened;
@@ -45,7 +55,13 @@ extern struct cn_media {
 /** Makes a directory with empty files. */
 void cn_medium_open(struct cn_medium *m);
 
-/** Removes that. */
+/** Makes an empty file in that directory. */
+void cn_medium_touch(const struct cn_medium *m, const char *name);
+
+/** Gives it a `replica/` as `coronet replica create` does, and empties `index`. */
+void cn_medium_found_group(const struct cn_medium *m);
+
+/** Removes the directory. */
 void cn_medium_close(struct cn_medium *m);
 
 /** Closes the node's descriptors. Each unsynced sector is lost with this chance [ppm]. */

@@ -5,7 +5,9 @@
  *
  * Z1: no read, backup or refill has a wrong byte. Z2: while a block has a sound copy, no read of it
  * fails or hangs. Z3: without damage, nothing needs a repair. Z4: the background pass repairs what
- * nobody reads. Z5: erased space comes back. Z6: the nodes' digests agree.
+ * nobody reads. Z5: erased space comes back. Z6: the nodes' digests agree. Z7: after a crash of
+ * its process, an adopted volume has every applied record. Z8: after worse, an adoption puts
+ * nothing older in the place of the volume's data.
  */
 #include "tests/sim/seeds.h"
 #include "tests/sim/volume/world.h"
@@ -478,6 +480,132 @@ static void check_end(void)
 	}
 }
 
+enum mishap {
+	ONLY_CRASH,
+	POWER_FAILS,
+	HEAD_IS_LOST,
+	FILE_IS_TORN,
+	FILE_HAS_GARBAGE,
+	NO_SPACE,
+	N_MISHAPS
+};
+
+/**
+ * A block is trimmed and freed, or written in part, and then written whole. The mishap may hit the
+ * note of that last write.
+ */
+static void replace_block(struct cn_disk_node *node, enum mishap mishap)
+{
+	static uint64_t words[CN_BLOCK_LEN / sizeof(uint64_t)];
+	const bool trims = mishap == ONLY_CRASH && cn_draw(2) == 0;
+	const int table_fd = node->medium.fds[CN_FILE_TABLE];
+	struct cn_record record = {.kind = CN_RECORD_WRITE,
+		.offset = cn_world_spot(0),
+		.len = trims ? sizeof words : sizeof *words,
+		.data = trims ? NULL : words};
+	uint8_t head[512] = {0};
+
+	words[0] = cn_rng_u64(&w->rng);
+	cn_world_commit(record);
+	cn_node_apply(node, CN_LOG_MAX);
+	for (uint32_t i = 0; trims && i < 100 && node->code->cn_reclaim_step(ERASE_STEP); i++) {
+	}
+	cn_assert(pread(table_fd, head, sizeof head, 0) >= 0);
+	node->medium.is_full = mishap == NO_SPACE;
+	words[0] = cn_rng_u64(&w->rng);
+	record.len = sizeof words;
+	record.data = words;
+	cn_world_commit(record);
+	cn_node_apply(node, CN_LOG_MAX);
+	if (mishap == HEAD_IS_LOST) {
+		put_bytes(table_fd, head, sizeof head, 0); /* all else has reached the medium */
+		node->medium.n_boots++;
+	}
+}
+
+/** The node applies all records, and dies within a checkpoint or without one. */
+static void work_and_crash(struct cn_disk_node *node, enum mishap mishap)
+{
+	for (uint64_t n = cn_draw(40); n != 0; n--) {
+		const uint64_t what = cn_draw(16);
+
+		node->medium.is_full |= mishap == NO_SPACE && cn_draw(8) == 0;
+		cn_world_commit_any();
+		cn_node_apply(node, CN_LOG_MAX);
+		w->n_yields = (uint32_t)cn_draw(4);
+		if (what == 0) {
+			take_checkpoint(node);
+		} else if (what < 4) {
+			(void)node->code->cn_reclaim_step(ERASE_STEP);
+		}
+		w->n_yields = 0;
+	}
+	replace_block(node, mishap);
+	if (cn_draw(3) == 0) {
+		node->medium.n_steps = 1 + (uint32_t)cn_draw(30);
+		take_checkpoint(node);
+	}
+	node->keeps_power = mishap != POWER_FAILS;
+	if (cn_draw(3) == 0) {
+		cn_node_restart(node); /* without its log */
+		take_checkpoint(node);
+	}
+	cn_node_stop(node);
+	node->keeps_power = true;
+}
+
+/** @return true if a block of that spot is as in the volume, as the last record left it, or trimmed
+ */
+static bool is_no_older(uint32_t spot, size_t at, const uint8_t *found, const uint8_t *in_volume)
+{
+	static const uint8_t zeros[CN_BLOCK_LEN];
+	const size_t len = cn_disk_min(CN_BLOCK_LEN, cn_world_spot_len(&w->content, spot) - at);
+
+	/* Where the recent changes are void, a trim of the stored table hides a later write. */
+	return memcmp(found + at, in_volume + at, len) == 0 ||
+	       memcmp(found + at, zeros, len) == 0 ||
+	       memcmp(found + at, w->content.spots[spot] + at, len) == 0;
+}
+
+/** The medium must leave no garbage in freed blocks, which an adoption would take for data. */
+static void check_adoption(struct cn_disk_node *node)
+{
+	static struct cn_content volume;
+	static uint8_t found[CN_SPOT_LEN];
+	const enum mishap mishap = cn_draw(2) ? ONLY_CRASH : (enum mishap)cn_draw(N_MISHAPS);
+	const int fd = node->medium.fds[CN_FILE_RECENT_0 + cn_draw(2)];
+
+	work_and_crash(node, mishap);
+	if (mishap == FILE_IS_TORN) {
+		cn_assert(ftruncate(fd, (off_t)cn_draw((uint64_t)lseek(fd, 0, SEEK_END) + 1)) == 0);
+	} else if (mishap == FILE_HAS_GARBAGE) {
+		put_bytes(fd, "garbage", 7, cn_draw((uint64_t)lseek(fd, 0, SEEK_END) + 1));
+	}
+	for (uint32_t spot = 0; spot < CN_N_SPOTS; spot++) {
+		cn_assert(pread(node->medium.fds[CN_FILE_VOLUME], volume.spots[spot], CN_SPOT_LEN,
+				  (off_t)cn_world_spot(spot)) > 0);
+	}
+	cn_medium_found_group(&node->medium);
+	w->first_size = w->content.size;
+	node->is_adopted = true;
+	cn_node_restart(node);
+	for (uint32_t spot = 0; spot < CN_N_SPOTS; spot++) {
+		const size_t len = cn_world_spot_len(&w->content, spot);
+		const uint64_t begin = cn_world_spot(spot);
+
+		if (node->code->cn_blocks_read(&(struct cn_reading){0}, found, len, begin) != len ||
+			(mishap == ONLY_CRASH && memcmp(found, w->content.spots[spot], len) != 0)) {
+			fail("Z7", node, "an adoption lacks a record", begin);
+		}
+		for (size_t at = 0; at < len && mishap != ONLY_CRASH; at += CN_BLOCK_LEN) {
+			if (!is_no_older(spot, at, found, volume.spots[spot])) {
+				fail("Z8", node, "an adoption brings back old bytes", begin + at);
+			}
+		}
+	}
+	w->marks[CN_MARK_ADOPTIONS]++;
+}
+
 static void run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	bool has_odd_one;
@@ -521,6 +649,10 @@ static void run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *r
 	if (ret->n == 0) {
 		check_end();
 	}
+	if (ret->n == 0 && (w->harm == CN_HARM_NONE || w->harm == CN_HARM_TWO_NODES) &&
+		w->nodes->medium.erasing != CN_ERASES_TO_GARBAGE) {
+		check_adoption(w->nodes);
+	}
 	FOR_NODES(node)
 	{
 		cn_node_stop(node);
@@ -538,7 +670,7 @@ int main(int argc, char **argv)
 		"power cuts", "starts that were cut short", "records within another thread's call",
 		"damages in volumes", "damages in tables and journals", "lost writes", "repairs",
 		"failed reads", "refills", "chunks that a donor lacked", "migrations",
-		"volumes that were damaged before", "volumes whose space came back"};
+		"volumes that were damaged before", "volumes whose space came back", "adoptions"};
 
 	cn_world_load_module(CN_NODE_MODULE);
 	return cn_seeds_main(argc, argv,

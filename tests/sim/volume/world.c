@@ -208,7 +208,7 @@ void cn_node_stop(struct cn_disk_node *node)
 				cn_world.check, "Z3", 0, "a block is repaired without damage");
 		}
 		cn_assert(dlclose(node->module) == 0);
-		cn_medium_restart(&node->medium, losses[cn_draw(4)]);
+		cn_medium_restart(&node->medium, node->keeps_power ? 0 : losses[cn_draw(4)]);
 	}
 	node->module = NULL;
 }
@@ -228,6 +228,9 @@ void cn_node_restart(struct cn_disk_node *node)
 		node->code->cn_settings->dir = node->medium.dir;
 		node->code->cn_settings->size = cn_world.first_size;
 		node->medium.n_steps = cn_draw(4) == 0 ? 1 + (uint32_t)cn_draw(60) : 0;
+		if (node->is_adopted) {
+			cn_medium_touch(&node->medium, "keep-trims");
+		}
 		node->code->cn_copy_open(&node->config);
 		/* The replica of an outdated volume begins anew, and the log fills it. */
 		if (node->config.state_index != node->code->cn_copy->applied.index) {

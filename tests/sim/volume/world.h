@@ -32,6 +32,7 @@ enum cn_volume_mark {
 	CN_MARK_MIGRATIONS,
 	CN_MARK_OUTVOTED,
 	CN_MARK_RECLAIMED,
+	CN_MARK_ADOPTIONS,
 	CN_N_VOLUME_MARKS
 };
 
@@ -61,6 +62,8 @@ struct cn_disk_node {
 	struct coronet_replica_config config;
 	bool is_migrating; /**< its stored table may have unhashed blocks, whose damage cannot show
 			    */
+	bool keeps_power;  /**< so that only its process ends */
+	bool is_adopted;   /**< the user creates `keep-trims` for each start */
 	bool has_backup;
 	struct cn_frozen backup;
 	struct cn_content backup_content;

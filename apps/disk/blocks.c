@@ -231,8 +231,8 @@ void cn_blocks_resize(uint64_t size)
 	const uint64_t to = cn_blocks_up_to(size + cn_volume_size - from) * CN_BLOCK_LEN;
 
 	if (size != cn_volume_size) {
-		change_range(
-			from, to - from, NULL, cn_settings.device != NULL ? CN_BLOCK_UNFREED : 0);
+		/* A device, or a file that is ahead of its checkpoint, has old bytes there. */
+		change_range(from, to - from, NULL, CN_BLOCK_UNFREED);
 	}
 	cn_volume_resize(size);
 }

@@ -3,6 +3,7 @@
 #include "apps/disk/copy.h"
 
 #include "apps/disk/migration.h"
+#include "apps/disk/recent.h"
 #include "apps/disk/reclaim.h"
 #include "apps/disk/repair.h"
 #include "apps/disk/staleness.h"
@@ -81,7 +82,10 @@ static void follow_size(void)
 	cn_copy.is_clipped = false;
 }
 
-/** The writer has counted on the space of earlier trims. The caller has locked the table. */
+/**
+ * A writer has counted on the space of earlier trims, and a snapshot needs that of the volume's old
+ * content. The caller has locked the table.
+ */
 static void make_room(const struct cn_record *record)
 {
 	if (record->data != NULL && cn_reclaim_may_be_due()) {
@@ -91,19 +95,24 @@ static void make_room(const struct cn_record *record)
 	}
 }
 
-/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
+/**
+ * Only the table is emptied, since the volume may have the last sound copy of a block that the
+ * snapshot lacks. The checkpoint is voided first, or a crash could leave it beside other content.
+ */
 static void restore_begin(void *context)
 {
 	(void)context;
 	if (cn_copy.origin == CN_VOLUME_IMAGE) {
 		cn_volume_refuse_image();
 	}
+	store_checkpoint(); /* A start ignores the journal of a void checkpoint. */
 	pthread_mutex_lock(&cn_table_lock);
 	cn_repair_note_applied(NULL, 0);
 	cn_reclaim_await(0, CN_NO_BLOCK);
 	cn_freeze_lose_all();
 	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
 		cn_volume_set_aside();
+		cn_volume_resize(cn_volume_size);
 	}
 	cn_migration_trust_volume();
 	pthread_mutex_unlock(&cn_table_lock);
@@ -113,8 +122,7 @@ static void restore_begin(void *context)
 	cn_copy.is_clipped = false;
 	store_checkpoint();
 	pthread_mutex_lock(&cn_table_lock);
-	cn_blocks_resize(0);
-	cn_blocks_resize(cn_copy_size());
+	cn_blocks_apply(&(struct cn_record){.len = cn_volume_n_blocks() * CN_BLOCK_LEN});
 	end_change();
 }
 
@@ -202,9 +210,9 @@ static uint64_t end_of_chunk(uint64_t offset)
 }
 
 /**
- * Zeros are left out. A block that this node lacks is named, and the peer repairs it later. A peer
- * without a repair would refuse that snapshot for ever, so beside one it fails, and another is
- * asked.
+ * Zeros are left out. A block that this node lacks is named with its entry, so that the peer can
+ * verify its own bytes, or else repairs it later. A peer without a repair would refuse that
+ * snapshot for ever, so beside one it fails, and another is asked.
  */
 static long snapshot_read(void *context, void *buf)
 {
@@ -236,19 +244,22 @@ static long snapshot_read(void *context, void *buf)
 	end = end_of_chunk(chunk.offset);
 	chunk.len = cn_blocks_read(&(struct cn_reading){0}, data, end - chunk.offset, chunk.offset);
 	if (chunk.len == 0) {
-		cn_blocks_suspect = chunk.offset / CN_BLOCK_LEN;
+		const uint64_t block = chunk.offset / CN_BLOCK_LEN;
+		uint64_t entry;
+
+		cn_blocks_suspect = block;
 		if (!cn_repair_has_all_running()) {
 			return -1;
 		}
 		pthread_mutex_lock(&cn_table_lock);
-		end = cn_table_get(chunk.offset / CN_BLOCK_LEN) == CN_BLOCK_UNKNOWN
-			      ? cn_table_run_end(chunk.offset / CN_BLOCK_LEN)
-			      : chunk.offset / CN_BLOCK_LEN + 1;
+		entry = cn_table_get(block);
+		end = entry == CN_BLOCK_UNKNOWN ? cn_table_run_end(block) : block + 1;
 		pthread_mutex_unlock(&cn_table_lock);
 		chunk = (struct cn_record){.kind = CN_RECORD_UNKNOWN,
 			.offset = chunk.offset,
 			.len = cn_disk_min(end, cn_blocks_up_to(snapshot.end)) * CN_BLOCK_LEN -
-			       chunk.offset};
+			       chunk.offset,
+			.seen = entry};
 	}
 	snapshot.offset = cn_disk_min(chunk.offset + chunk.len, snapshot.end);
 	return (long)cn_record_encode(&chunk, buf);
@@ -281,6 +292,19 @@ static void fill_extent(struct cn_record rest)
 	}
 }
 
+/** The volume's bytes count again if they have the hash, and an adoption must not trim them. */
+static void keep_gap(const struct cn_record *gap)
+{
+	const uint64_t end =
+		cn_disk_min(cn_blocks_up_to(gap->offset + gap->len), cn_volume_n_blocks());
+	const uint64_t block = cn_disk_min(gap->offset / CN_BLOCK_LEN, end);
+	const bool has_hash = end == block + 1 && gap->seen != 0 && cn_table_is_hash(gap->seen);
+
+	cn_table_set(block, end, has_hash ? gap->seen : CN_BLOCK_UNKNOWN);
+	cn_recent_note(block, end, CN_BLOCK_UNKNOWN, NULL);
+	cn_blocks_suspect = block;
+}
+
 static bool restore_chunk(void *context, const void *data, size_t len)
 {
 	struct cn_record chunk;
@@ -296,13 +320,11 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	}
 	pthread_mutex_lock(&cn_table_lock);
 	if (chunk.kind == CN_RECORD_EXTENT) {
-		fill_extent(clip(chunk));
+		chunk = clip(chunk);
+		make_room(&chunk);
+		fill_extent(chunk);
 	} else if (chunk.kind == CN_RECORD_UNKNOWN) {
-		cn_table_set(chunk.offset / CN_BLOCK_LEN,
-			cn_disk_min(
-				cn_blocks_up_to(chunk.offset + chunk.len), cn_volume_n_blocks()),
-			CN_BLOCK_UNKNOWN);
-		cn_blocks_suspect = chunk.offset / CN_BLOCK_LEN;
+		keep_gap(&chunk);
 	} else {
 		cn_copy.applied.state = cn_record_decode_state(chunk.data);
 		follow_size();

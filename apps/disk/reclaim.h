@@ -21,7 +21,7 @@ bool cn_reclaim_step(uint64_t step);
 /**
  * Frees erased blocks at once, until cn_volume_has_space() holds for a range. Takes the lock.
  *
- * @param is_applying the caller is about to apply a record of the log
+ * @param is_applying the caller is about to apply a record of the log or of a snapshot
  * @return false if there is no more to free, and still no room
  * @role any
  */

@@ -26,7 +26,7 @@ enum cn_record_kind {
 	CN_RECORD_CONNECT_EXCLUSIVE = 4,
 	CN_RECORD_SIZE = 5,    /**< the size goes from `offset` to `len`; at first from 0 */
 	CN_RECORD_STATE = 6,   /**< a snapshot's first chunk; the data is a cn_disk_state */
-	CN_RECORD_UNKNOWN = 7, /**< a snapshot's chunk for whole blocks that the sender lacks */
+	CN_RECORD_UNKNOWN = 7, /**< blocks that a snapshot lacks; `seen` is the sender's entry */
 	CN_N_RECORD_KINDS
 };
 

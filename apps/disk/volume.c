@@ -470,15 +470,15 @@ enum cn_volume_origin cn_volume_open(struct cn_index *ret)
 		cn_volume_set_aside(); /* the log begins with an empty disk */
 	}
 	is_new = len == 0;
-	/* A checkpoint at index 0 is that of an unfinished restore, whose data is worthless. On a
-	 * device that data stays, and so does the checkpoint, or it would pass for an image. */
-	if (!is_device() || ret->checkpoint.index != 0) {
+	/* A checkpoint at index 0 is that of an unfinished restore. Its data stays for the gaps of
+	 * the next snapshot. So does the checkpoint, or the data would pass for an image. */
+	if (is_device() ? ret->checkpoint.index != 0 : is_new || ret->form == CN_INDEX_EMPTY) {
 		cn_volume_resize(0);
 		cn_disk_require(fsync(volume_fd) == 0, "create the volume");
 		cn_index_clear();
 		ret->form = CN_INDEX_EMPTY;
 	}
 	*ret = (struct cn_index){.form = ret->form};
-	cn_volume_resize(cn_settings.size);
+	cn_volume_resize(cn_disk_max(len, cn_settings.size)); /* the disk may have grown */
 	return CN_VOLUME_EMPTY;
 }

@@ -60,6 +60,23 @@ def a_refill_copies_no_damage(disk, _args):
     expect_equal("the check", coronet(disk, "replica", "check", "disk").returncode, 0)
 
 
+def a_refill_keeps_the_only_sound_copy(disk, _args):
+    """Node 3 has it, and misses a trim and so many writes that it needs a snapshot. Node 1 has no
+    majority before that, so it cannot repair the block first."""
+    volumes = filled(disk)
+    volumes.stop(3)
+    connect(disk, 1).request(nbd.TRIM, 2 * MIB, length=MIB)
+    volumes.content[2 * MIB:3 * MIB] = bytes(MIB)
+    volumes.trim_logs(max(volumes.segments(3)) + 1)
+    volumes.stop(1, 2)
+    damage(disk, 1, 2)
+    disk.start(1, 3)
+    connect(disk, 3, b"readonly").expect(0, volumes.content[:PLACE])
+    disk.start(2)
+    volumes.verify()
+    volumes.await_content(*NODES)
+
+
 def a_read_waits_for_the_only_sound_copy(disk, args):
     volumes = filled(disk)
     volumes.stop(3)
@@ -172,4 +189,5 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, totem=TOTEM) for function in (
         a_refill_copies_no_damage, a_read_waits_for_the_only_sound_copy, a_lost_block_is_named,
         the_pass_finds_what_nobody_reads, a_busy_block_is_repaired, a_lost_table_is_repaired,
-        a_hung_node_delays_no_repair, the_logs_repair_three_old_volumes, the_pass_evicts_nothing)])
+        a_hung_node_delays_no_repair, the_logs_repair_three_old_volumes, the_pass_evicts_nothing,
+        a_refill_keeps_the_only_sound_copy)])

@@ -91,7 +91,19 @@ def a_node_that_catches_up_gets_it_too(disk, _args):
     everywhere(disk, 100 * MIB, b"y" * 8 * MIB)
 
 
+def a_refill_gets_the_space_of_the_old_data(disk, _args):
+    client, volumes = filled(disk, 16), Volumes(disk)
+    disk.kill_servers(3)
+    leave_free(disk, 4, 3)
+    client.request(nbd.TRIM, 0, length=16 * MIB)
+    client.write(100 * MIB, b"y" * 8 * MIB)
+    volumes.trim_logs(max(volumes.segments(3)) + 1)
+    disk.start(3)
+    everywhere(disk, 100 * MIB, b"y" * 8 * MIB)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
         a_full_file_system_ends_no_node, overwrites_take_no_space, zeros_keep_the_space_they_had,
-        a_write_gets_the_space_of_a_trim, a_node_that_catches_up_gets_it_too)])
+        a_write_gets_the_space_of_a_trim, a_node_that_catches_up_gets_it_too,
+        a_refill_gets_the_space_of_the_old_data)])

@@ -37,12 +37,12 @@ static void put_bytes(int fd, const void *data, size_t len, uint64_t offset)
 	cn_assert(pwrite(fd, data, len, (off_t)offset) == (ssize_t)len);
 }
 
-/** An unknown block may lie below a page that is unreadable only until the next start. */
-static bool may_have_unhashed(struct cn_disk_node *node)
+/** An unknown block may be unhashed, below a page that is unreadable only until the next start. */
+static bool has_unknown(struct cn_disk_node *node)
 {
 	bool found = false;
 
-	for (uint32_t spot = 0; spot < CN_N_SPOTS && node->is_migrating; spot++) {
+	for (uint32_t spot = 0; spot < CN_N_SPOTS; spot++) {
 		for (uint64_t at = 0; at < CN_SPOT_LEN; at += CN_BLOCK_LEN) {
 			found |= cn_node_enter(node)->cn_table_get(
 					 (cn_world_spot(spot) + at) / CN_BLOCK_LEN) &
@@ -58,7 +58,7 @@ static void take_checkpoint(struct cn_disk_node *node)
 	bool is_migrating;
 
 	w->n_yields = 0;
-	is_migrating = may_have_unhashed(node);
+	is_migrating = node->is_migrating && has_unknown(node);
 	w->n_yields = n_yields;
 	(void)cn_node_enter(node)->cn_copy_seal();
 	node->code->cn_blocks_commit();
@@ -271,8 +271,7 @@ static void refill(struct cn_disk_node *node, struct cn_disk_node *donor)
 	const uint64_t index = cn_node_enter(donor)->cn_copy->applied.index;
 	struct cn_record record;
 
-	if (donor == node || index == 0 || w->harm == CN_HARM_TWO_COPIES ||
-		(w->harm == CN_HARM_TWO_NODES && node == w->nodes)) {
+	if (donor == node || index == 0 || (w->harm == CN_HARM_TWO_NODES && node == w->nodes)) {
 		return;
 	}
 	donor->medium.n_steps = 0;
@@ -282,7 +281,8 @@ static void refill(struct cn_disk_node *node, struct cn_disk_node *donor)
 	(void)cn_node_enter(node);
 	node->config.restore_begin(NULL);
 	for (long len;;) {
-		if (cn_draw(8) == 0) {
+		/* A write of a part would cost the donor its hash of the only sound copy. */
+		if (w->harm != CN_HARM_TWO_COPIES && cn_draw(8) == 0) {
 			cn_world_commit_any();
 		}
 		cn_node_apply(donor, cn_draw(2));
@@ -296,6 +296,44 @@ static void refill(struct cn_disk_node *node, struct cn_disk_node *donor)
 	}
 	cn_node_enter(node)->cn_copy_restored(index);
 	w->marks[CN_MARK_REFILLS]++;
+}
+
+/**
+ * The receiver has the only sound copy of a block, perhaps in its journal. A refill that a power
+ * failure ends is repeated, and a part of the block may be written before any repair.
+ */
+static void refill_only_copy(struct cn_disk_node *node, struct cn_disk_node *donor, uint32_t spot)
+{
+	const uint64_t first = cn_world_spot(spot) / CN_BLOCK_LEN;
+	const uint64_t block = first + (3 + (uint64_t)(node - w->nodes) - first % 3) % 3;
+	const uint64_t word = cn_rng_u64(&w->rng);
+	struct cn_record part = {.kind = CN_RECORD_WRITE,
+		.offset = block * CN_BLOCK_LEN,
+		.len = sizeof word,
+		.data = &word};
+
+	cn_world_commit(part);
+	FOR_NODES(each)
+	{
+		each->medium.n_steps = 0;
+		cn_node_apply(each, CN_LOG_MAX);
+		if (each != node && !each->is_migrating) {
+			take_checkpoint(each);
+			put_bytes(each->medium.fds[CN_FILE_VOLUME], "damage", 6, part.offset + 99);
+		}
+	}
+	if (has_unknown(donor)) {
+		return; /* without a hash, nothing shows that the receiver has missed no write */
+	}
+	node->medium.n_steps = (uint32_t)(cn_draw(2) * cn_draw(60));
+	refill(node, donor);
+	if (node->medium.is_off) {
+		cn_node_restart(node);
+		cn_node_apply(node, node->config.state_index != 0 ? CN_LOG_MAX : 0);
+		refill(node, donor);
+	}
+	part.offset += cn_draw(3000);
+	cn_world_commit(part);
 }
 
 static void take_step(struct cn_disk_node *node)
@@ -326,6 +364,8 @@ static void take_step(struct cn_disk_node *node)
 		{
 			each->medium.is_off = true;
 		}
+	} else if (what < 70 && w->harm == CN_HARM_TWO_COPIES) {
+		refill_only_copy(node, &w->nodes[cn_draw(w->n_nodes)], spot);
 	} else if (what < 70) {
 		refill(node, &w->nodes[cn_draw(w->n_nodes)]);
 	} else if (what < 80) {

@@ -295,6 +295,7 @@ def upgraded_from_0_9_0(disk, args):
     """A client with two connections writes through a node of 0.9.0 while another node is upgraded.
     A client of the upgraded node then bars it."""
     start_old(disk, args)
+    everywhere(disk, 0, bytes(8))  # a new group needs all its voters once
     for node in NODES:
         earlier = [connect(disk, node % 3 + 1) for _ in range(1 if node == 3 else 2)]
         for step in disk.kill_servers, disk.plugins.pop, disk.start:

@@ -122,6 +122,12 @@ static void restore_begin(void *context)
 	cn_copy.is_clipped = false;
 	store_checkpoint();
 	pthread_mutex_lock(&cn_table_lock);
+	/* A file that cannot punch holes would keep its old data and their space for ever. */
+	if (cn_settings.device == NULL &&
+		!cn_volume_erase(cn_volume_n_blocks(), cn_volume_n_blocks() + 1, false)) {
+		cn_blocks_resize(0);
+		cn_blocks_resize(cn_copy_size());
+	}
 	cn_blocks_apply(&(struct cn_record){.len = cn_volume_n_blocks() * CN_BLOCK_LEN});
 	end_change();
 }

@@ -233,13 +233,16 @@ static void repair_outdated(const struct cn_index *found)
 /**
  * The medium may still have trimmed data, which only the old table tells. But the volume may also
  * be a backup from before those trims, which that table would erase. Only the user knows which.
+ *
+ * @param is_image the user has asked for it. Otherwise the recent changes stay out of the volume,
+ *        which may be a backup, and wait for that adoption.
  */
-static void adopt_volume(uint64_t old_root)
+static void adopt_volume(uint64_t old_root, bool is_image)
 {
 	const uint64_t end = cn_volume_n_blocks();
 
 	cn_table_begin(old_root);
-	if (cn_recent_replay(enter_change)) {
+	if (is_image && cn_recent_replay(enter_change)) {
 		(void)cn_recent_replay(write_held_block);
 	} else if (cn_table_find(0, end, CN_BLOCK_UNFREED) == end) {
 		cn_table_begin(0);
@@ -255,7 +258,11 @@ static void adopt_volume(uint64_t old_root)
 		}
 	}
 	store_table(NULL);
-	cn_recent_clear();
+	if (is_image) {
+		cn_recent_clear();
+	} else {
+		cn_recent_vouch();
+	}
 }
 
 void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *found)
@@ -271,7 +278,7 @@ void cn_migration_open(enum cn_volume_origin origin, const struct cn_index *foun
 	cn_recent_open();
 	if (origin == CN_VOLUME_IMAGE || origin == CN_VOLUME_UNKNOWN) {
 		is_own_volume = is_marked || origin == CN_VOLUME_UNKNOWN;
-		adopt_volume(old_root);
+		adopt_volume(old_root, origin == CN_VOLUME_IMAGE);
 		return;
 	}
 	cn_table_begin(found->root);

@@ -243,6 +243,33 @@ def a_backup_gets_no_writes_of_the_crashed_node(disk, args):
     everywhere(disk, 0, b"x" * SIZE)
 
 
+def a_start_without_an_index_changes_no_backup(disk, _args):
+    """The unit restarts the node while the user is halfway through the adoption."""
+    fill(disk)
+    Volumes(disk).trim_logs()
+    client = connect(disk, 1)
+    for block in range(20):
+        client.write(2 * MIB + block * 4096, b"a" * 512)
+    disk.kill_servers(*NODES)
+    disk.file(1, "volume").write_bytes(b"y" * SIZE)
+    disk.file(1, "index").unlink()
+    disk.start(1)
+    stop(disk, 1)
+    expect(disk.file(1, "volume").read_bytes() == b"y" * SIZE, "the backup is changed")
+
+
+def a_refill_frees_a_file_that_cannot_erase(disk, args):
+    """Otherwise the old data would take the snapshot's space, and outlast its destruction."""
+    Model(disk, args.build)
+    client, volumes = fill(disk), Volumes(disk)
+    disk.kill_servers(3)
+    client.write(0, bytes(SIZE))
+    volumes.trim_logs(max(volumes.segments(3)) + 1)
+    disk.start(3)
+    everywhere(disk, 16 * MIB, bytes(16 * MIB))
+    await_space(disk, (3,), 0, SIZE // 2)
+
+
 def a_lost_index_needs_no_answer(disk, args):
     """The other nodes fill the volume again."""
     Model(disk, args.build)
@@ -313,6 +340,7 @@ def main():
             adoption_asks_about_trimmed_data, a_lost_index_needs_no_answer,
             adoption_after_a_crash_has_every_write, a_start_without_a_log_keeps_the_last_writes,
             adoption_ignores_torn_changes, a_backup_gets_no_writes_of_the_crashed_node,
+            a_start_without_an_index_changes_no_backup, a_refill_frees_a_file_that_cannot_erase,
             freeing_spares_the_stored_table)),
         part(a_large_disk_is_trimmed, 4096 * GIB, (), totem=TOTEM)])
 

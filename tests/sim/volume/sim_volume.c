@@ -322,8 +322,10 @@ static void refill_only_copy(struct cn_disk_node *node, struct cn_disk_node *don
 			put_bytes(each->medium.fds[CN_FILE_VOLUME], "damage", 6, part.offset + 99);
 		}
 	}
-	if (has_unknown(donor)) {
-		return; /* without a hash, nothing shows that the receiver has missed no write */
+	/* Without a hash, nothing shows that the receiver has missed no write. A file that cannot
+	 * punch holes is emptied, since nothing else would free its space. */
+	if (has_unknown(donor) || node->medium.erasing == CN_ERASES_NOT) {
+		return;
 	}
 	node->medium.n_steps = (uint32_t)(cn_draw(2) * cn_draw(60));
 	refill(node, donor);

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The table of where other systems are ahead."""
+"""The cases in which other systems are ahead."""
 
 from dataclasses import replace
 
-import cpus
+import summary
 from charts import SERIES, SHARED, SILENCE_TUNED, Pair, at_random
 from cpg_load import MESSAGES, SIZES
 from flood_load import FLOOD
@@ -56,7 +56,7 @@ CONTESTED = [
     Pair("pause for a silent leader, `patience: short`", "", "leader", leader.SILENT,
          replicas.PAUSE, "etcd"),
     replace(SILENCE_TUNED, title="pause for a silent host, both tuned", detail=""),
-    Pair("each of 16 idle nodes sends", "", "large", "16 nodes", large.IDLE_SENT),
+    Pair("traffic of an idle node, in a ring of 16", "", "large", "16 nodes", large.IDLE_SENT),
     Pair("CPU time of 32 idle nodes", "", "large", "32 nodes", large.IDLE_CPU)]
 
 
@@ -75,20 +75,20 @@ def deficit(pair: Pair, results: Results) -> float | None:
     return ratio if ratio and ratio < 1 else None
 
 
-def losses(results: Results, each_once: bool = False) -> list[Pair]:
-    """The cases in which another system leads, the furthest first. each_once: only the best case
-    of each system."""
+def losses(results: Results) -> list[Pair]:
+    """The cases in which another system leads, the furthest first."""
     lost = {pair: ratio for pair in CONTESTED if (ratio := deficit(pair, results))}
     shown: dict[str, Pair] = {}
     for pair in sorted(lost, key=lost.__getitem__):
-        shown.setdefault(rival(pair) if each_once else pair.detail or pair.title, pair)
+        shown.setdefault(pair.detail or pair.title, pair)
     return list(shown.values())
 
 
-def others_ahead(results: Results, each_once: bool = False) -> str:
-    pairs = losses(results, each_once)
-    table: Table = [["", "theirs", "Coronet"]]
-    for pair in pairs:
-        theirs, ours = pair.amounts(results)
-        table.append([pair.title, f"{rival(pair)}: {theirs}", ours])
-    return markdown(cpus.marked(results, table, [pair.section for pair in pairs])) if pairs else ""
+def others_ahead(results: Results) -> str:
+    """The losses that no other table of docs/performance.md has."""
+    table: Table = [["case", "theirs", "Coronet"]]
+    for pair in losses(results):
+        if pair not in summary.STATED:
+            theirs, ours = pair.amounts(results)
+            table.append([pair.title, f"{rival(pair)}: {theirs}", ours])
+    return markdown(table) * (len(table) > 1)

@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The main figures, and the plots that show them."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
-import cpus
 import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
-from results import Cell, Results, Sheet, number, split_unit
+from results import RATE_UNITS, Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99, Arrivals
 from sections import aeron, arrivals, corosync, failover, large, replicas, sharing
 from shortest_token import TUNED
-from tables import TIE, clear_ratio, turn_ratios, verdict
+from tables import clear_ratio, turn_ratios, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "etcd": plot.Series("etcd", "grey"),
@@ -21,10 +20,10 @@ SERIES[TUNED] = SERIES[COROSYNC]
 
 @dataclass(frozen=True)
 class Pair:
-    """A figure of Coronet's beside another system's."""
+    """A figure of Coronet's beside another system's. Pairs that differ only in words are equal."""
 
-    title: str
-    detail: str
+    title: str = field(compare=False)
+    detail: str = field(compare=False)
     section: str
     case: str
     figure: str
@@ -45,9 +44,11 @@ class Pair:
         theirs, ours = self.cells(results)
         return clear_ratio(turn_ratios(ours, theirs, self.figure))
 
-    def verdict(self, results: Results, slower: str) -> str:
+    def verdict(self, results: Results) -> str:
         theirs, ours = self.cells(results)
-        return verdict(ours, theirs, self.figure, "faster", slower)
+        is_speed = split_unit(self.figure)[1] in ("us", "ms", *RATE_UNITS)
+        return verdict(ours, theirs, self.figure,
+                       *(("faster", "**slower**") if is_speed else ("better", "**worse**")))
 
 
 def at_random(row: Arrivals) -> Pair:
@@ -59,42 +60,17 @@ def at_random(row: Arrivals) -> Pair:
 
 
 ROUND_TRIP = Pair("round trip", "64 B", "default", corosync.ANSWER.name, P50)
-ON_UDPU = replace(ROUND_TRIP, title="the same on `udpu`", detail="unencrypted", section="latency")
 FLOODS = [Pair("throughput", size, "default", corosync.ONE_SENDER[size].name, figure)
           for size, figure in (("64 B", MESSAGES), ("64 KB", MEGABYTES))]
-SHARED = Pair("round trip beside bulk data", "unencrypted, 300 Mbit/s, 8 MB queues", "sharing",
-              sharing.HEADLINE, sharing.TIMES["p50"])
-KILL = Pair("pause after kill -9", "fast failure detection", "failover",
-            failover.KILLED_BY_DEFAULT, failover.PAUSE)
-SILENCE = replace(KILL, title="pause for a silent host", case=failover.on(3, failover.SILENT))
-KILL_TUNED = replace(KILL, title="the same, Corosync tuned", detail="its shortest working token",
-                     other=TUNED)
-SILENCE_TUNED = replace(KILL_TUNED, title="the same, both tuned", case=failover.SILENT_IN_PROFILE,
-                        detail="Coronet's latency profile")
-AT_RANDOM = [at_random(Arrivals(rates)) for rates in ((10000, 0), (5000, 5000), (50000, 50000))]
+SHARED = Pair("", "", "sharing", sharing.HEADLINE, sharing.TIMES["p50"])
+KILL = Pair("", "", "failover", failover.KILLED_BY_DEFAULT, failover.PAUSE)
+SILENCE = replace(KILL, case=failover.on(3, failover.SILENT))
+KILL_TUNED = replace(KILL, other=TUNED)
+SILENCE_TUNED = replace(KILL_TUNED, case=failover.SILENT_IN_PROFILE)
 SAFE = at_random(Arrivals((5000, 5000), safe=True))
-ONE_WRITE = Pair("durable write", "128 B", "durable", replicas.ONE, P50, "libraft")
-MANY_WRITES = Pair("durable writes", replicas.MANY, "durable", replicas.MANY, replicas.RATE,
-                   "libraft")
-REQUEST = Pair("durable request", "128 B, TLS", "service", replicas.ONE, P50, "etcd")
-
-# A plot has either times or rates, so that a longer bar means the same in all its rows.
-ON_XDP, ON_SOCKETS = "Coronet on AF_XDP", "both on sockets"
-TIMES = [
-    ROUND_TRIP, replace(SHARED, title="the same beside bulk data"),
-    KILL, KILL_TUNED, SILENCE, SILENCE_TUNED,
-    *(replace(pair, title=title, detail=f"{device}, {pair.detail}", system=system)
-      for pair, title in ((AT_RANDOM[0], "one way, one sender"),
-                          (AT_RANDOM[2], "one way, two senders"))
-      for system, device in (("sockets", ON_SOCKETS), ("xdp", ON_XDP))),
-    Pair("round trip, embedded", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
-    Pair("round trip, daemon", ON_XDP, "xdp", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
-    ONE_WRITE, REQUEST]
-RATES = [
-    *FLOODS,
-    Pair("throughput, 64 B", f"{ON_XDP}; no IP fragments", "xdp", "64 B", MESSAGES, "aeron",
-         "embedded"),
-    MANY_WRITES]
+ONE_WRITE = Pair("", "", "durable", replicas.ONE, P50, "libraft")
+MANY_WRITES = Pair("", "", "durable", replicas.MANY, replicas.RATE, "libraft")
+REQUEST = Pair("", "", "service", replicas.ONE, P50, "etcd")
 
 
 def with_unit(value: float, figure: str) -> str:
@@ -109,29 +85,8 @@ def amount(cell: Cell, figure: str) -> str:
     return (str(cell) or "not measured") if cell.median is None else with_unit(cell.median, figure)
 
 
-def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
-    return plot.Bar(series, value, with_unit(value, figure), remark)
-
-
-def pair_bars(results: Results, title: str, pairs: list[Pair]) -> str | None:
-    groups = {}
-    for pair in pairs:
-        theirs, ours = pair.cells(results)
-        if theirs.median and ours.median:
-            remark = pair.verdict(results, "slower").replace(TIE, "")
-            groups[pair.title + cpus.mark(results, pair.section), pair.detail] = [
-                bar(SERIES[pair.other], theirs.median, pair.figure),
-                bar(SERIES[CORONET], ours.median, pair.figure, remark)]
-    return plot.bars(title, "Medians; ratios are taken turn by turn. Beside Aeron, two polling "
-                     "nodes; otherwise three that sleep when idle.", groups) if groups else None
-
-
-def time_bars(results: Results) -> str | None:
-    return pair_bars(results, "Latency and failover: shorter is better", TIMES)
-
-
-def rate_bars(results: Results) -> str | None:
-    return pair_bars(results, "Throughput: longer is better", RATES)
+def bar(series: plot.Series, value: float, figure: str) -> plot.Bar:
+    return plot.Bar(series, value, with_unit(value, figure))
 
 
 def aeron_bars(results: Results) -> str | None:
@@ -174,10 +129,8 @@ def load_lines(results: Results) -> str | None:
 
 
 def failover_lines(results: Results) -> str | None:
-    """Kills in larger rings are of the section large. A line never joins figures of two machines,
-    so it has the kill among three nodes only if both sections ran on the same."""
+    """Kills in larger rings are of the section large."""
     sizes = failover.RING_SIZES
-    here, there = (cpus.mark(results, section) for section in ("failover", "large"))
     killed = panel(results, failover.PAUSE, [("failover", failover.KILLED_BY_DEFAULT)])
     larger = panel(results, large.PAUSE, [("large", large.of(n)) for n in sizes[1:]])
     silent = panel(results, failover.PAUSE,
@@ -185,11 +138,10 @@ def failover_lines(results: Results) -> str | None:
     return lines("Time without delivery after a failure",
                  "Milliseconds; lower is better. Corosync has its default timeouts, and Coronet "
                  "fast failure detection.",
-                 {failover.KILLED.capitalize() + there: {
-                     series: [first if here == there else None,
-                              *(seconds and seconds * 1e3 for seconds in larger[series])]
+                 {failover.KILLED.capitalize(): {
+                     series: [first, *(seconds and seconds * 1e3 for seconds in larger[series])]
                      for series, (first,) in killed.items()},
-                  failover.SILENT.capitalize() + here: silent},
+                  failover.SILENT.capitalize(): silent},
                  plot.Axes("nodes", {float(n): str(n) for n in sizes}, True))
 
 
@@ -203,9 +155,7 @@ def large_lines(results: Results) -> str | None:
 
 
 # By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
-CHARTS = {"times": ("Latency and failover beside other systems", time_bars),
-          "rates": ("Throughput beside other systems", rate_bars),
-          "aeron": ("Coronet beside Aeron", aeron_bars),
+CHARTS = {"aeron": ("Coronet beside Aeron", aeron_bars),
           "load": ("Latency against offered load", load_lines),
           "large": ("Large clusters on one machine", large_lines),
           "failover": ("Time without delivery after a failure", failover_lines)}

@@ -7,7 +7,7 @@ templates beside this file, the plots in docs/img, and the headline of README.md
 In a template, {{NAME: NODES}} stands for the table of a section or of summary.py. NODES says how
 many nodes there are and how they wait, and goes into the table's corner.
 
-If the result lacks a section, or is of a shortened run, no file is changed.
+No file is changed if the result lacks a section, is of a shortened run, or of several machines.
 """
 
 import argparse
@@ -19,7 +19,6 @@ from pathlib import Path
 import paths  # before the modules that need it
 import ahead
 import charts
-import cpus
 import headline
 import results
 import summary
@@ -30,6 +29,7 @@ from sections import SECTIONS
 RESULT = "perf/results/performance.json"
 PAGE, FURTHER, IMAGES = "docs/performance.md", "docs/reference/measurements.md", "docs/img"
 PAGES = (PAGE, FURTHER, "docs/internals/counts.md")
+BEGIN, END = "<!-- headline: begin -->\n", "<!-- headline: end -->"
 
 
 def require_whole(found: Results) -> None:
@@ -40,6 +40,16 @@ def require_whole(found: Results) -> None:
         if sheet.draft:
             raise ValueError(f"{name} was measured with {', '.join(sheet.draft)}: repeat it "
                              "without, or pass --draft")
+
+
+def machine(found: Results) -> str:
+    """The one machine of all sections. Readers compare tables, which across machines misleads."""
+    sections = {sheet.machine: name for name, sheet in found.items() if sheet.machine}
+    if len(sections) != 1:
+        raise ValueError(f"{RESULT} must be of one machine, but "
+                         + "; ".join(f"{name} ran on {where}" for where, name in sections.items())
+                         + ". Remove the file, and run compare again")
+    return next(iter(sections)).replace("(R)", "").replace(" Processor", "")
 
 
 def template(page: str) -> str:
@@ -54,7 +64,6 @@ def table_block(placeholder: str, found: Results, said: set[str]) -> str:
     if name in SECTIONS:
         sheet = found[name]
         table, remarks = tables.published(SECTIONS[name], sheet)
-        table = cpus.marked(found, table, [name] * (len(table) - 1))
         remarks += [remark for remark in tables.remarks(sheet) if remark not in said]
         said.update(note for note in sheet.notes if " is version " in note)
     else:
@@ -63,30 +72,13 @@ def table_block(placeholder: str, found: Results, said: set[str]) -> str:
     return "\n\n".join(filter(None, (tables.markdown(table) * (len(table) > 1), " ".join(remarks))))
 
 
-def origins(found: Results) -> str:
-    sections: dict[tuple[str, str], list[str]] = {}
-    for name, sheet in found.items():
-        sections.setdefault((sheet.commit or "not recorded", sheet.machine), []).append(f"`{name}`")
-    if len(sections) == 1:
-        (commit, machine), = sections
-        return f"All figures are of commit {commit}, on {machine}."
-    usual = max(sections, key=lambda origin: len(sections[origin]))
-    del sections[usual]
-    return tables.markdown([["sections", "commit", "machine"],
-                            *([", ".join(names), *origin] for origin, names in sections.items()),
-                            ["all others", *usual]])
-
-
 def readme(root: Path, found: Results) -> str:
-    """README.md, with the text between each pair of markers written anew."""
-    text = (root / "README.md").read_text(encoding="utf-8")
-    for name, block in headline.blocks(found).items():
-        begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
-        head, _, rest = text.partition(begin)
-        if end not in rest:
-            raise ValueError(f"README.md has no markers for the {name}")
-        text = f"{head}{begin}{block}\n{rest[rest.index(end):]}"
-    return text
+    """README.md, with the text between its markers written anew."""
+    head, _, rest = (root / "README.md").read_text(encoding="utf-8").partition(BEGIN)
+    if END not in rest:
+        raise ValueError("README.md has no markers for the headline")
+    return (f"{head}{BEGIN}{headline.table(found)}\n\nAll nodes share "
+            f"{machine(found).partition(',')[0]}.\n{rest[rest.index(END):]}")
 
 
 def pages(root: Path, found: Results) -> dict[str, str]:
@@ -100,7 +92,8 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         for name in SECTIONS.keys() - found.keys():
             text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + ": .*}}\n\n", "", text)
         text = re.sub(r"(?m)^(### .*\n\n(?=##)|## .*\n\n(?=## ))", "", text)  # and its heading
-        blocks = {"machine": cpus.described(found), "origins": origins(found),
+        blocks = {"machine": machine(found),
+                  "commit": " or ".join(dict.fromkeys(sheet.commit for sheet in found.values())),
                   "ahead": ahead.others_ahead(found),
                   "stalls": results.number(max(sheet.stalls.get("longest_ms", 0)
                                                for sheet in found.values())),

@@ -2,43 +2,79 @@
 """The short tables of docs/performance.md. The reference has each section's whole table, with the
 marks of a wide spread."""
 
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 
 import charts
-import cpus
 from charts import Pair
+from cpg_load import MESSAGES
 from flood_load import FLOOD
 from results import Results, Sheet, number
 from section import P50, P99, Arrivals
-from sections import arrivals, failover, replicas
+from sections import aeron, arrivals, failover, replicas
 from shortest_token import TOKEN, TUNED
 from tables import Table
 
-ARRIVALS = (Arrivals((10000, 0)), Arrivals((200, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)),
-            Arrivals((20000, 20000)), Arrivals((50000, 50000)), Arrivals((5000, 5000), burst=20),
-            Arrivals((5000, 5000), loss=1))
+# Pairs by their labels.
+Rows = dict[str, Pair]
 
 
-def compared(results: Results, rows: dict[str, Pair]) -> Table:
-    """A line for each label. All pairs have the same other system."""
-    other, = {charts.SERIES[pair.other].title for pair in rows.values()}
-    table = [["", other, "Coronet", "Coronet is"],
-             *([label, *pair.amounts(results), pair.verdict(results, "**slower**")]
-               for label, pair in rows.items())]
-    return cpus.marked(results, table, [pair.section for pair in rows.values()])
-
-
-def percentiles(label: str, pair: Pair) -> dict[str, Pair]:
+def percentiles(label: str, pair: Pair) -> Rows:
     return {f"{label}, {name}": replace(pair, figure=pair.figure.replace("p50", name))
             for name in ("p50", "p99")}
 
 
-def beside_corosync(results: Results) -> Table:
-    return compared(results, {
+def at_random(row: Arrivals) -> Rows:
+    pair = charts.at_random(row)
+    label = f"{pair.title}, {pair.detail}"
+    confirmed = {f"{label}, until confirmed": replace(pair, case=arrivals.confirmed(row))}
+    return {label: pair, **(confirmed if row.safe else {})}
+
+
+DEVICES = ("sockets", "xdp")
+ONE_WAY = {label: pair for row in (
+    Arrivals((10000, 0)), Arrivals((200, 200)), Arrivals((5000, 5000)), Arrivals((50000, 50000)),
+    Arrivals((5000, 5000), burst=20), Arrivals((5000, 5000), loss=1),
+    *(row for row in arrivals.ROWS if row.safe)) for label, pair in at_random(row).items()}
+ON_XDP = Pair("", "", "xdp", aeron.ROUND_TRIP, P50, "aeron", "embedded")
+BESIDE_A_FLOOD = Pair("", "", "sharing-hot", "a flood, other host", P50, "aeron", "xdp")
+PAUSES = {failover.KILLED: charts.KILL, "the same, Corosync tuned": charts.KILL_TUNED,
+          failover.SILENT: charts.SILENCE, "the same, both tuned": charts.SILENCE_TUNED}
+# The tables with a verdict in each row, by their names in the template.
+COMPARED: dict[str, Rows] = {
+    "beside-corosync": {
         **percentiles("round trip", charts.ROUND_TRIP),
-        "round trip, p50, unencrypted `udpu`": charts.ON_UDPU,
+        "round trip, p50, unencrypted `udpu`": replace(charts.ROUND_TRIP, section="latency"),
         **{f"{pair.title}, {pair.detail}": pair for pair in charts.FLOODS},
-        "the same, Coronet with [AES-GCM](security.md)": replace(charts.FLOODS[-1], system="gcm")})
+        "the same, Coronet with [AES-GCM](security.md)": replace(charts.FLOODS[-1], system="gcm")},
+    "on-xdp": {
+        "round trip, p50, embedded": ON_XDP,
+        "the same through a daemon": replace(ON_XDP, other="aeron-driver", system="daemon"),
+        "throughput, 64 B, embedded": replace(ON_XDP, case="64 B", figure=MESSAGES)},
+    # Corosync answers too seldom here for a 99th percentile.
+    "shared-links": {"round trip, p50": charts.SHARED,
+                     "bulk data": replace(charts.SHARED, figure=FLOOD)},
+    "shared-cpus": {**percentiles("one way", BESIDE_A_FLOOD),
+                    "bulk data": replace(BESIDE_A_FLOOD, figure=FLOOD)},
+    "beside-libraft": {
+        **percentiles("one write", charts.ONE_WRITE),
+        "one write, p50, embedded": replace(charts.ONE_WRITE, system="embedded"),
+        "1,024 writes in flight": charts.MANY_WRITES,
+        replicas.BULK: replace(charts.ONE_WRITE, case=replicas.BULK, figure=replicas.BANDWIDTH)},
+    "beside-etcd": percentiles("one request", charts.REQUEST)}
+# Every pair that these tables state.
+STATED = {*PAUSES.values(), *(pair for rows in COMPARED.values() for pair in rows.values()),
+          *(replace(pair, system=system, figure=figure)
+            for pair in ONE_WAY.values() for system in DEVICES for figure in (P50, P99))}
+
+
+def compared(rows: Rows, results: Results) -> Table:
+    """All pairs have the same other system."""
+    other, = {charts.SERIES[pair.other].title for pair in rows.values()}
+    return [["", other, "Coronet", "Coronet is"],
+            *([label, *pair.amounts(results), pair.verdict(results)]
+              for label, pair in rows.items())]
 
 
 def one_way(results: Results, label: str, pair: Pair) -> list[str]:
@@ -51,66 +87,26 @@ def one_way(results: Results, label: str, pair: Pair) -> list[str]:
         return f"{number(p50.median)}/{number(p99.median)}"
 
     def ours(system: str) -> str:
-        said = replace(pair, system=system).verdict(results, "**slower**")
+        said = replace(pair, system=system).verdict(results)
         return times(system) + f" ({said})" * bool(said)
 
     sheet = results.get(pair.section, Sheet())
-    return [label, times(pair.other), ours("sockets"), ours("xdp")]
-
-
-def at_random(results: Results, corner: str, rows: list[tuple[str, Pair]]) -> Table:
-    table = [[corner, "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK on AF_XDP"],
-             *(one_way(results, label, pair) for label, pair in rows)]
-    return cpus.marked(results, table, [pair.section for _, pair in rows])
-
-
-def labelled(pair: Pair) -> tuple[str, Pair]:
-    return f"{pair.title}, {pair.detail}", pair
+    return [label, times(pair.other), *map(ours, DEVICES)]
 
 
 def beside_aeron(results: Results) -> Table:
-    rows = [labelled(charts.at_random(row)) for row in ARRIVALS]
-    for row in (row for row in arrivals.ROWS if row.safe):
-        pair = charts.at_random(row)
-        rows += [labelled(pair), ("until confirmed", replace(pair, case=arrivals.confirmed(row)))]
-    return at_random(results, "p50/p99 [µs]", rows)
-
-
-def shared_links(results: Results) -> Table:
-    """Corosync answers too seldom here for a 99th percentile."""
-    return compared(results, {"round trip, p50": charts.SHARED,
-                              "bulk data": replace(charts.SHARED, figure=FLOOD)})
-
-
-def shared_cpus(results: Results) -> Table:
-    pair = Pair("", "", "sharing-hot", "a flood, other host", P50, "aeron", "xdp")
-    return compared(results, {**percentiles("one way", pair),
-                              "bulk data": replace(pair, figure=FLOOD)})
+    return [["p50/p99 [µs]", "Aeron, sockets", "Coronet, sockets", "Coronet, DPDK on AF_XDP"],
+            *(one_way(results, label, pair) for label, pair in ONE_WAY.items())]
 
 
 def pauses(results: Results) -> Table:
     token = results.get("failover", Sheet()).cell(failover.KILLED_BY_DEFAULT, TUNED, TOKEN).median
-    rows = {failover.KILLED: charts.KILL,
-            "the same, Corosync tuned" + (f" (`token: {token:g}`)" if token else ""):
-                charts.KILL_TUNED,
-            failover.SILENT: charts.SILENCE, charts.SILENCE_TUNED.title: charts.SILENCE_TUNED}
-    table = [["", "Corosync", "Coronet"],
-             *([label, *pair.amounts(results)] for label, pair in rows.items())]
-    return cpus.marked(results, table, [pair.section for pair in rows.values()])
-
-
-def beside_libraft(results: Results) -> Table:
-    return compared(results, {
-        **percentiles("one write", charts.ONE_WRITE),
-        "1,024 writes in flight": charts.MANY_WRITES,
-        replicas.BULK: replace(charts.ONE_WRITE, case=replicas.BULK, figure=replicas.BANDWIDTH)})
-
-
-def beside_etcd(results: Results) -> Table:
-    return compared(results, percentiles("one request", charts.REQUEST))
+    return [["", "Corosync", "Coronet"],
+            *([label + (f" (`token: {token:g}`)" if token and pair == charts.KILL_TUNED else ""),
+               *pair.amounts(results)] for label, pair in PAUSES.items())]
 
 
 # By their names in the template.
-TABLES = {"beside-corosync": beside_corosync, "beside-aeron": beside_aeron, "pauses": pauses,
-          "shared-links": shared_links, "shared-cpus": shared_cpus,
-          "beside-libraft": beside_libraft, "beside-etcd": beside_etcd}
+TABLES: dict[str, Callable[[Results], Table]] = {
+    "beside-aeron": beside_aeron, "pauses": pauses,
+    **{name: partial(compared, rows) for name, rows in COMPARED.items()}}

@@ -6,6 +6,7 @@ manual's pages."""
 import argparse
 import contextlib
 import io
+import re
 import shutil
 import sys
 import tempfile
@@ -24,6 +25,7 @@ import cpg_load  # noqa: E402
 import driver  # noqa: E402
 import headline  # noqa: E402
 import results  # noqa: E402
+import summary  # noqa: E402
 import tables  # noqa: E402
 import testbed  # noqa: E402
 from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
@@ -32,9 +34,9 @@ from sections import SECTIONS, arrivals  # noqa: E402
 
 
 def made_up_result():
-    """Every figure that charts.py picks, with Coronet four times as good as the others."""
+    """Every figure that the short tables pick, with Coronet four times as good as the others."""
     found = {name: Sheet(machine="2 cores of X, Linux 1") for name in SECTIONS}
-    for pair in charts.TIMES + charts.RATES + charts.AT_RANDOM + ahead.CONTESTED:
+    for pair in dict.fromkeys((*ahead.CONTESTED, *sorted(summary.STATED, key=repr))):
         ours, theirs = (49380, 12345) if more_is_better(pair.figure) else (20, 80)
         found[pair.section].add(pair.case, pair.system, {pair.figure: ours})
         found[pair.section].add(pair.case, pair.other, {pair.figure: theirs})
@@ -180,8 +182,7 @@ class Noise(unittest.TestCase):
     def test_no_ratio_of_a_timeout_to_a_notification(self) -> None:
         for figure in ("[ms]", "longest pause [ms]", "delay [ms]"):
             self.assertEqual(tables.verdict(Cell([5]), Cell([8000]), figure), "")
-        self.assertIn("for 20 ms. Corosync takes 80 ms, or 80 ms at its shortest",
-                      headline.beside_corosync(made_up_result()))
+        self.assertIn("failover | 80 ms | 20 ms |  |", headline.table(made_up_result()))
 
     def test_a_pause_no_longer_than_a_stall_is_noise(self) -> None:
         sheet = sheet_of("delay [ms]", {"cut": {"etcd": 3, CORONET: 0.24},
@@ -240,8 +241,9 @@ class Noise(unittest.TestCase):
         self.assertIn("| etcd: 5 ms | 20 ms |", first)
         self.assertIn("p99, embedded, sockets | Aeron: 10 µs | 20 µs |", second)
         self.assertIn("sleeping daemon | Aeron: 15 µs | 20 µs |", third)
-        self.assertEqual(ahead.others_ahead(found, each_once=True).splitlines()[2:],
-                         [first, second])
+        self.assertEqual(re.findall(r"\| (\d+ .s) \| 20 .s", headline.table(found)),
+                         ["80 µs", "80 ms", "80 ms", *["80 µs"] * 3, "10 µs", "80 µs", "80 µs",
+                          "5 ms"])
 
     def test_one_stall_of_a_rival_does_not_hide_its_large_lead(self) -> None:
         found = made_up_result()
@@ -274,39 +276,33 @@ class Publishing(unittest.TestCase):
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
         found["arrivals"].samples["50,000 / 50,000"]["sockets"][P50] = [90]
         found["arrivals"].samples["50,000 / 50,000"]["xdp"][P99] = [300]
-        found["latency"].add(charts.ON_UDPU.case, COROSYNC, {P50: 30})
-        found["latency"].add(charts.ON_UDPU.case, CORONET, {P50: 20})
+        found["latency"].samples[charts.ROUND_TRIP.case][COROSYNC][P50] = [30]
         del found["arrivals"].samples["5,000 / 5,000"]["sockets"]
-        found["rdma-daemons"] = Sheet(machine="another", commit="0123abcd",
-                                      skipped="there is no guest")
+        found["rdma-daemons"] = Sheet(skipped="there is no guest")
         self.store_and_publish(found)
-        for part in ("| round trip, 64 B | 80 µs | 20 µs | 4.0× faster |",
-                     "unencrypted | 30 µs | 20 µs | 1.5× faster |",
-                     "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |",
-                     "each | 80/80 | 90/20 (no clear difference) | 20/300 (4.0× faster) |",
-                     "5,000/s each | 80/80 | not measured |", "49,000/s (libraft: 12,000/s)",
-                     "share 2 cores of X. ", "## Limits"):
+        for part in ("| round trip of 64 bytes | 80 µs | 20 µs | 4.0× faster |",
+                     "| 12,000 msg/s | 49,000 msg/s | 4.0× faster |", "| 12,000/s | 49,000/s |",
+                     "share 2 cores of X.\n", "## Limits"):
             self.assertIn(part, self.text("README.md"))
+        for part in ("`udpu` | 30 µs | 20 µs | 1.5× faster |",
+                     "each | 80/80 | 90/20 (no clear difference) | 20/300 (4.0× faster) |",
+                     "5,000/s each | 80/80 | not measured |"):
+            self.assertIn(part, self.text(publish.PAGE))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |\n",
                      "| Coronet, daemon | 20 / - |", "`coronet init` | 80 / 80 / 20 |",
-                     "Not measured: there is no guest.",
-                     "| `rdma-daemons` | 0123abcd | another |"):
+                     "Not measured: there is no guest."):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
-        plot = ElementTree.fromstring(self.text("docs/img/rates.svg"))
+        plot = ElementTree.fromstring(self.text("docs/img/aeron.svg"))
         _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))
         self.assertAlmostEqual(ours / theirs, 4, places=2)
 
-    def test_a_plot_has_one_direction(self):
-        self.assertEqual([{more_is_better(pair.figure) for pair in pairs}
-                          for pairs in (charts.TIMES, charts.RATES)], [{False}, {True}])
-
     def test_bars_leave_room_for_long_labels(self):
-        bar = charts.bar(charts.SERIES[CORONET], 1200000, "[msg/s]", tables.TIE)
+        bar = charts.bar(charts.SERIES[CORONET], 1200000, "[msg/s]")
         plot = ElementTree.fromstring(charts.plot.bars("", "", {("n" * 30, ""): [bar]}))
         self.assertGreater(float(plot.findall("{*}rect")[1].get("x")), 24 + 30 * 8)
-        remark = plot.findall("{*}text")[-1]
-        self.assertLess(float(remark.get("x")) + len(remark.text) * 8, float(plot.get("width")))
+        label = plot.findall("{*}text")[-1]
+        self.assertLess(float(label.get("x")) + len(label.text) * 8, float(plot.get("width")))
 
     def test_the_readme_is_short_and_has_no_footnotes_or_gaps(self):
         self.assertLessEqual(len(self.text("README.md").split()), 900)
@@ -333,8 +329,7 @@ class Publishing(unittest.TestCase):
         self.store_and_publish(found)
         for page in "README.md", publish.PAGE:
             self.assertIn("| 250 µs | 100 µs | 3.0× faster |", self.text(page))
-            self.assertIn("write, p50 | libraft: 100 µs | 250 µs |", self.text(page))
-        self.assertRegex(self.text("docs/img/times.svg"), "(?s)3.0× faster.*3.0× slower")
+            self.assertEqual(self.text(page).count("100 µs | 250 µs | 3.0× **slower** |"), 1)
         self.assertIn("3.0× better", self.text(publish.FURTHER))
         found["default"].stalls = {"longest_ms": 0}
         with contextlib.redirect_stdout(io.StringIO()) as terminal:
@@ -348,8 +343,8 @@ class Publishing(unittest.TestCase):
             found[name].samples[case][other]["the flood [MB/s]"] = [2 * 49380]
         self.store_and_publish(found)
         self.assertRegex(self.text("README.md"), r"beside bulk data.* 80 ms \| 20 ms \| 4.0× fast")
-        for other in "Corosync", "Aeron":
-            self.assertRegex(self.text("README.md"), rf"rate of .* {other}: 99,000 MB/s \| 49,000")
+        self.assertEqual(len(re.findall(r"rate of .* 99,000 MB/s \| 49,000",
+                                        self.text("README.md"))), 2)
         self.assertEqual(self.text(publish.PAGE).count("49,000 MB/s | 2.0× **slower**"), 2)
 
     def test_a_loss_is_called_one(self):
@@ -357,10 +352,11 @@ class Publishing(unittest.TestCase):
         found["durable"].samples["one in flight"]["libraft"][P50] = [12.5]
         found["arrivals"].samples["5,000 / 5,000"]["aeron"][P50] = [12.5]
         self.store_and_publish(found)
-        self.assertIn("| 20/20 (1.6× **slower**) |", self.text("README.md"))
+        self.assertEqual(self.text("README.md").count("| 12 µs | 20 µs | 1.6× **slower** |"), 3)
+        self.assertIn("| 20/20 (1.6× **slower**) |", self.text(publish.PAGE))
         self.assertIn("| 1.6× worse / 4.0× better |", self.text(publish.FURTHER))
-        self.assertRegex(ahead.others_ahead(found),
-                         r"--:\|\n(.* Aeron: 12 µs .*\n){2}(.* libraft: 12 µs .*\n?){2}$")
+        self.assertEqual((len(ahead.losses(found)), ahead.others_ahead(found)), (4, ""),
+                         "the page states each of these losses in another table")
 
     def test_arrivals_fill_their_table_with_multiples_within_each_turn(self):
         found = made_up_result()
@@ -374,9 +370,13 @@ class Publishing(unittest.TestCase):
         self.assertIn("| 10,000 / 0, p50 / p99 [× Aeron's] |  | 0.75† / 1 |\n",
                       self.text(publish.FURTHER))
 
-    def test_one_commit_needs_no_table(self):
-        found = {name: Sheet(machine="X", commit="0123abcd") for name in ("cmap", "load")}
-        self.assertEqual(publish.origins(found), "All figures are of commit 0123abcd, on X.")
+    def test_a_result_of_two_machines_changes_nothing(self):
+        found = made_up_result()
+        found["cmap"].machine = "2 cores of Y, Linux 1"
+        self.assertRaisesRegex(ValueError, "one machine, but .* cmap ran on 2 cores of Y",
+                               self.store_and_publish, found)
+        self.assertEqual(self.text("README.md"), (ROOT / "README.md").read_text(encoding="utf-8"))
+        self.assertFalse((self.tree / "docs").exists())
 
     def test_a_section_that_has_not_run_leaves_no_stub(self):
         found = made_up_result()

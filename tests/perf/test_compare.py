@@ -45,7 +45,8 @@ def main():
         command = [ROOT / "perf/compare/compare", "--build", args.build, "--json", result,
                    "--quick"]
         command += ["--aeron", os.environ["AERON_BUILD"]] if "AERON_BUILD" in os.environ else []
-        on_request = [*command, "--sections", "apis", "neighbours"]
+        on_request = [*command, "--sections", "apis", "neighbours", "sharing-rates", "locks",
+                      "bystanders", "majority"]
         steps = (command, on_request,
                  [ROOT / "perf/compare/publish.py", "--root", tree, "--draft"])
         if any([subprocess.run(step, check=False).returncode for step in steps]):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The published pages compare like with like: both of Coronet's devices beside Aeron, Corosync with
-its shortest working token timeout, and no figures of two machines in one row. Starts no daemon.
+"""The published pages compare like with like: both of Coronet's devices beside Aeron, and Corosync
+with its shortest working token timeout. Starts no daemon.
 
 Called by tests/run --full: test_like_beside_like.py --build DIR [--full].
 """
@@ -9,7 +9,6 @@ Called by tests/run --full: test_like_beside_like.py --build DIR [--full].
 import argparse
 import sys
 import unittest
-from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
@@ -19,7 +18,6 @@ sys.path.insert(0, str(ROOT / "perf/compare"))
 import publish  # noqa: E402 (first, since it sets the path for the others)
 import ahead  # noqa: E402
 import charts  # noqa: E402
-import cpus  # noqa: E402
 import shortest_token  # noqa: E402
 from charts import Pair  # noqa: E402
 from results import Results, Sheet  # noqa: E402
@@ -27,12 +25,10 @@ from section import COROSYNC, P50, P99, Run  # noqa: E402
 from sections import SECTIONS, failover  # noqa: E402
 from shortest_token import TOKEN, TUNED  # noqa: E402
 
-XEON, EPYC = "2 cores of Intel(R) Xeon(R) Processor, Linux 1", "2 cores of AMD EPYC, Linux 1"
-
 
 class Pages(unittest.TestCase):
     def setUp(self) -> None:
-        self.found: Results = {name: Sheet(machine=XEON) for name in SECTIONS}
+        self.found: Results = {name: Sheet(machine="X") for name in SECTIONS}
 
     def add(self, pair: Pair, theirs: float, ours: float) -> None:
         for system, value in (pair.other, theirs), (pair.system, ours):
@@ -45,54 +41,29 @@ class Pages(unittest.TestCase):
         for case, aeron in (charts.SAFE.case, 10), (f"{charts.SAFE.case}, confirmed", 20):
             for system, p50 in ("aeron", aeron), ("sockets", 30), ("xdp", 5):
                 self.found["arrivals"].add(case, system, {P50: p50, P99: 99})
-        for name in "README.md", publish.PAGE:
-            self.assertIn("SAFE | 10/99 | 30/99 (3.0× **slower**) | 5/99 (2.0× faster) |",
-                          self.page(name))
+        self.assertIn("SAFE | 10/99 | 30/99 (3.0× **slower**) | 5/99 (2.0× faster) |",
+                      self.page(publish.PAGE))
         self.assertIn("confirmed | 20/99 | 30/99 (1.5× **slower**) | 5/99 (4.0× faster) |",
                       self.page(publish.PAGE))
 
-    def test_a_loss_on_equal_sockets_is_plotted(self) -> None:
-        self.add(replace(charts.AT_RANDOM[0], system="sockets"), 10, 20)
-        self.assertRegex(self.page("docs/img/times.svg"), "(?s)both on sockets.*2.0× slower")
+    def test_the_readme_has_a_loss_on_equal_sockets(self) -> None:
+        self.add(Pair("", "", "arrivals", "5,000 / 5,000", P50, "aeron", "sockets"), 10, 20)
+        self.assertIn("on sockets | 10 µs | 20 µs | 2.0× **slower** |", self.page("README.md"))
 
     def test_tuned_corosync_stands_beside_its_defaults(self) -> None:
         self.assertIn("Corosync tuned | not measured |", self.page(publish.PAGE))
         self.add(charts.KILL, 8000, 5)
         self.found["failover"].add(charts.KILL.case, TUNED, {failover.PAUSE: 88, TOKEN: 40})
         self.add(charts.SILENCE_TUNED, 80, 100)
-        self.assertIn("takes 8,000 ms, or 88 ms at its shortest", self.page("README.md"))
+        self.assertIn("fast failover | 88 ms | 5 ms |", self.page("README.md"))
         self.assertIn("(`token: 40`) | 88 ms | 5 ms |", self.page(publish.PAGE))
-        self.assertIn("both tuned | Corosync: 80 ms | 100 ms |", self.page(publish.PAGE))
+        self.assertEqual(self.page(publish.PAGE).count("80 ms | 100 ms |"), 1)
 
     def test_a_loss_names_its_conditions(self) -> None:
         for case, ours in ("20 of 1 MB a second, own host", 2500), ("a flood, other host", 200):
             self.add(Pair("", "", "sharing-hot", case, P99, "aeron", "sockets"), 100, ours)
         self.assertEqual(ahead.others_ahead(self.found).splitlines()[2:], [
             "| p99 beside 1 MB messages from the same host, sockets | Aeron: 100 µs | 2,500 µs |"])
-
-    def test_tables_name_their_machines_only_if_there_are_several(self) -> None:
-        self.add(charts.SHARED, 60, 3)
-        self.assertNotIn("Xeon |", self.page(publish.FURTHER))
-        self.found["sharing"].machine = EPYC
-        self.assertRegex(self.page("README.md"), r"(?s)Xeon unless marked \|.*queues \(EPYC\) \|"
-                                                 ".*2 cores of Intel Xeon or AMD EPYC")
-        self.assertIn("when idle; EPYC | Corosync |", self.page(publish.PAGE))
-        self.assertIn("| three sleeping daemons; EPYC", self.page(publish.FURTHER))
-        self.assertIn("bulk data (EPYC)", self.page("docs/img/times.svg"))
-
-    def test_two_models_of_a_family_are_told_apart(self) -> None:
-        self.add(charts.SHARED, 60, 3)
-        self.found["sharing"].machine = "2 cores of Intel Xeon Gold, Linux 1"
-        self.assertEqual(cpus.name(self.found, "sharing"), "Xeon #2")
-        self.assertRegex(self.page("README.md"), r"(?s)Xeon unless marked \|.*queues \(Xeon #2\) \|"
-                                                 ".*2 cores of Intel Xeon or Intel Xeon Gold #2")
-
-    def test_no_line_joins_two_machines(self) -> None:
-        self.add(charts.KILL, 8000, 5)
-        self.add(charts.SILENCE, 8000, 3000)
-        points = self.page("docs/img/failover.svg").count("<circle")
-        self.found["failover"].machine = EPYC
-        self.assertEqual(self.page("docs/img/failover.svg").count("<circle"), points - 2)
 
 
 class Search(unittest.TestCase):

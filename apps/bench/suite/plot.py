@@ -36,7 +36,6 @@ class Bar:
     series: Series
     value: float
     label: str
-    remark: str = ""
 
 
 @dataclass
@@ -94,7 +93,7 @@ def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) ->
     left = MARGIN + CHARACTER * (max(len(label) for key in groups for label in key) + 1)
     pitch = 19
     every = [bar for group in groups.values() for bar in group]
-    right = 18 + CHARACTER * max(len(bar.label + bar.remark) for bar in every)
+    right = 18 + CHARACTER * max(len(bar.label) for bar in every)
     shapes: list[str] = []
     y: float = TOP
     for (name, note), group in groups.items():
@@ -108,9 +107,6 @@ def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) ->
             shapes += [f'<rect x="{left}" y="{top:.0f}" width="{length:.1f}" height="15" rx="2" '
                        f'class="{bar.series.colour}"/>',
                        text(left + length + 7, top + 12, bar.label, "ink")]
-            if bar.remark:
-                shapes.append(text(left + length + 18 + CHARACTER * len(bar.label), top + 12,
-                                   bar.remark, bar.series.colour, attributes=' font-weight="600"'))
         y += height + 18
     legend = [Series(s.title, s.colour) for s in dict.fromkeys(bar.series for bar in every)]
     return document(title, subtitle, legend, y + 6, shapes)

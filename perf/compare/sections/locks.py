@@ -42,4 +42,4 @@ def measure(run: Run) -> None:
 
 
 LOCKS = Section("locks", "POSIX locks on GFS2, in three User-mode Linux guests", measure, 120,
-                SYSTEMS, (Ratio(),))
+                SYSTEMS, (Ratio(),), on_request=True)

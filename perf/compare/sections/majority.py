@@ -276,4 +276,4 @@ def majority(run: Run) -> None:
 MAJORITY = Section("majority", "durable writes beside a slow, silent or returning minority",
                    majority, 180,
                    {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"},
-                   controls=(OUTSIDE, FAR_LEARNER), noise_ms=0)
+                   controls=(OUTSIDE, FAR_LEARNER), noise_ms=0, on_request=True)

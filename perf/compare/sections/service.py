@@ -169,4 +169,5 @@ REQUESTS = Section(
     (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN),
      Ratio("against the baseline", other=BASELINE)), controls=(OWN,), noise_ms=0)
 BYSTANDERS = Section("bystanders", "a request's time beside idle sessions, and beside a mirror",
-                     bystanders, 130, {CORONET: "Coronet"}, columns=Columns.FIGURES)
+                     bystanders, 130, {CORONET: "Coronet"}, columns=Columns.FIGURES,
+                     on_request=True)

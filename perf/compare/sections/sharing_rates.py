@@ -108,4 +108,4 @@ def rates(run: Run) -> None:
 
 
 SECTION = Section("sharing-rates", "a flood with loss, delay, outages or a TCP flow", rates, 600,
-                  SYSTEMS, columns=Columns.FIGURES, controls=(FIXED,))
+                  SYSTEMS, columns=Columns.FIGURES, controls=(FIXED,), on_request=True)

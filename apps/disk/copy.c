@@ -96,8 +96,9 @@ static void make_room(const struct cn_record *record)
 }
 
 /**
- * Only the table is emptied, since the volume may have the last sound copy of a block that the
- * snapshot lacks. The checkpoint is voided first, or a crash could leave it beside other content.
+ * The volume's bytes stay, since they may be the last sound copy of a block that the snapshot
+ * lacks. The checkpoint is voided before the table is emptied, or a crash could leave it beside
+ * other content.
  */
 static void restore_begin(void *context)
 {

@@ -120,6 +120,12 @@ bool cn_reclaim_room(uint64_t offset, uint64_t len, bool is_applying)
 	while (!cn_volume_has_space(offset, len)) {
 		if (cn_table_load() >= 100 || cn_volume_free_space() >= enough ||
 			!take_reclaim_step(CN_READ_BLOCKS_MAX, is_applying)) {
+			/* A write must not fail for the space of what only an adoption reads. */
+			if (!is_applying) {
+				pthread_mutex_lock(&cn_table_lock);
+				cn_recent_clear();
+				pthread_mutex_unlock(&cn_table_lock);
+			}
 			return cn_volume_has_space(offset, len);
 		}
 	}

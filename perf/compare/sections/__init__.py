@@ -7,7 +7,6 @@ from sections import (aeron, arrivals, bulk, bulk_rdma, bulk_replica, bypass, cl
                       service, shared_keys, sharing, sharing_hot, sharing_rates, sizes, xdp)
 
 SECTIONS = {section.name: section for section in (
-    # These four come first, so that an interrupted run has the README's tables.
     corosync.DEFAULT, failover.FAILOVER, arrivals.SECTION, sharing.ANSWERS,
     bypass.DPDK, bulk.BULK, xdp.KILLS, rdma_daemons.SECTION,
     corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT, corosync.APIS,

@@ -102,8 +102,21 @@ def a_refill_gets_the_space_of_the_old_data(disk, _args):
     everywhere(disk, 100 * MIB, b"y" * 8 * MIB)
 
 
+def a_write_gets_the_space_of_the_recent_changes(disk, _args):
+    """The small writes add 4 MiB to `recent.*` in each round, unless a checkpoint comes between."""
+    client = filled(disk, 8)
+    leave_free(disk, 38, 1)
+    for _ in range(6):
+        for _ in range(16):
+            for sector in range(64):
+                client.send(nbd.WRITE, sector * 512, data=b"y" * 512)
+            expect(not any(client.error() for _ in range(64)), "an overwrite fails")
+        client.write(32 * MIB, b"z" * 4 * MIB)
+        client.request(nbd.TRIM, 32 * MIB, length=4 * MIB)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
         a_full_file_system_ends_no_node, overwrites_take_no_space, zeros_keep_the_space_they_had,
         a_write_gets_the_space_of_a_trim, a_node_that_catches_up_gets_it_too,
-        a_refill_gets_the_space_of_the_old_data)])
+        a_refill_gets_the_space_of_the_old_data, a_write_gets_the_space_of_the_recent_changes)])

@@ -3,6 +3,7 @@
 own, so that whatever happens to it, nothing is left behind and the next one starts."""
 
 import argparse
+import contextlib
 import dataclasses
 import os
 import re
@@ -18,6 +19,7 @@ from pathlib import Path
 
 import built
 import isolate
+import kernel
 import machine
 import results
 import stalls
@@ -127,6 +129,11 @@ def measure_inside(section: Section, args: argparse.Namespace, path: Path) -> No
 
 def measure(section: Section, args: argparse.Namespace) -> Sheet:
     """Runs a section in a child. One of the usual length gets twice its time, and a minute."""
+    if section.needs_guest:
+        # The child's namespaces have no network, so it cannot fetch the guest's kernel. If that
+        # fails here too, the section says why it has no figures.
+        with contextlib.suppress(kernel.Unavailable):
+            kernel.prepare()
     limit = None if args.runs or args.duration or args.minutes else 2 * section.seconds + 60
     began = time.monotonic()
     with tempfile.TemporaryDirectory() as tmp:

@@ -182,6 +182,7 @@ class Section:
     ratios: tuple[Ratio, ...] = ()
     columns: Columns = Columns.SYSTEMS
     on_request: bool = False  # it runs only if --sections names it
+    needs_guest: bool = False  # it boots the QEMU guest of tests/vm
     # Cases, systems and figures that are measured only to compare with, or to see that they make no
     # difference. The manual leaves them out.
     controls: tuple[str, ...] = ()

@@ -8,7 +8,6 @@ Called by tests/run --full: test_compare.py --build DIR [--full].
 """
 
 import argparse
-import contextlib
 import json
 import os
 import shutil
@@ -18,10 +17,6 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/vm"))
-
-import kernel  # noqa: E402
-
 SKIPPED = 77
 
 
@@ -34,10 +29,6 @@ def main():
     if shutil.which("corosync", path=os.environ.get("PATH", "") + ":/usr/sbin") is None:
         print("corosync is not installed")
         return SKIPPED
-    # A section's namespaces have no network, so it cannot fetch its guest's kernel itself. If this
-    # fails too, the section says why it has no figures.
-    with contextlib.suppress(kernel.Unavailable):
-        kernel.prepare()
     with tempfile.TemporaryDirectory() as tree:
         result = Path(tree, "perf/results/performance.json")
         result.parent.mkdir(parents=True)

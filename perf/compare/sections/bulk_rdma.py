@@ -105,4 +105,4 @@ def measure(run: Run) -> None:
 
 SECTION = Section("bulk-rdma", "long writes and messages over soft RoCE in QEMU", measure, 500,
                   {PERFTEST: "`ib_send_bw`", BASELINE: "baseline", CORONET: "Coronet"},
-                  (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)
+                  (Ratio("Coronet is", CORONET, BASELINE),), on_request=True, needs_guest=True)

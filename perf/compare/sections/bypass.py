@@ -98,4 +98,4 @@ DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpd
                    {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
                    (Ratio("DPDK is", "dpdk", "udp"),))
 RDMA = Section("rdma", "a token's hop over soft RoCE in QEMU, beside perftest", rdma, 60,
-               {"perftest": "`ib_write_lat`", CORONET: "Coronet"})
+               {"perftest": "`ib_write_lat`", CORONET: "Coronet"}, needs_guest=True)

@@ -101,4 +101,4 @@ def measure(run: Run) -> None:
 
 
 SECTION = Section("rdma-daemons", "messages and a kill among daemons on soft RoCE in QEMU", measure,
-                  400, {CORONET: "Coronet"}, controls=(NO_FAULT,), noise_ms=0)
+                  400, {CORONET: "Coronet"}, controls=(NO_FAULT,), noise_ms=0, needs_guest=True)

@@ -247,6 +247,7 @@ static void adopt_volume(uint64_t old_root, bool is_image)
 	} else if (cn_table_find(0, end, CN_BLOCK_UNFREED) == end) {
 		cn_table_begin(0);
 	}
+	cn_recent_vouch();
 	for (uint64_t block = 0, hole = 0, n;
 		(block = cn_table_find(block, cn_volume_next_data(block), CN_BLOCK_NONZERO)) < end;
 		block += n) {
@@ -260,8 +261,6 @@ static void adopt_volume(uint64_t old_root, bool is_image)
 	store_table(NULL);
 	if (is_image) {
 		cn_recent_clear();
-	} else {
-		cn_recent_vouch();
 	}
 }
 

@@ -68,15 +68,19 @@ class Disk:
             f.seek(0)
             return f.read()
 
+    def launch(self, node):
+        """Starts the node's server, and does not wait for its socket."""
+        os.makedirs(self.dir(node), exist_ok=True)
+        with open(self.socket(node) + ".log", "ab") as log:
+            self.servers[node] = self.cluster.popen(
+                node, self.command(node), self.cluster.nodes[node].kind.load_env(), stderr=log)
+
     def start(self, *nodes):
         """Starts the nodes' daemons unless they run, and their servers."""
         self.cluster.start()
         self.cluster.wait_ring(list(NODES))
         for node in nodes:
-            os.makedirs(self.dir(node), exist_ok=True)
-            with open(self.socket(node) + ".log", "ab") as log:
-                self.servers[node] = self.cluster.popen(
-                    node, self.command(node), self.cluster.nodes[node].kind.load_env(), stderr=log)
+            self.launch(node)
         for node in nodes:
             vsrun.wait_for(lambda n=node: os.path.exists(self.socket(n))
                            or self.servers[n].poll() is not None, 60, "nbdkit is not up")

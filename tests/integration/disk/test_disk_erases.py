@@ -258,6 +258,29 @@ def a_start_without_an_index_changes_no_backup(disk, _args):
     expect(disk.file(1, "volume").read_bytes() == b"y" * SIZE, "the backup is changed")
 
 
+def a_killed_start_keeps_the_last_writes(disk, args):
+    """It lacks `index`, and is killed while it reads its volume."""
+    model = Model(disk, args.build)
+    fill(disk)
+    Volumes(disk).trim_logs()
+    client = connect(disk, 1)
+    for block in range(20):
+        client.write(2 * MIB + block * 4096, b"a" * 512)
+    disk.kill_servers(*NODES)
+    disk.file(1, "index").unlink()
+    model.set("read_mb_per_s", 1, [1])
+    disk.launch(1)
+    vsrun.wait_for(lambda: "serves when that is done" in disk.errors(1), 60, "it reads nothing")
+    disk.kill_servers(1)
+    model.set("read_mb_per_s", None)
+    shutil.rmtree(disk.file(1, "replica"))
+    disk.file(1, "index").unlink()
+    coronet(disk, "replica", "create", "disk", f"{disk.dir(1)}/replica")
+    disk.file(1, "keep-trims").touch()
+    disk.start(1)
+    everywhere(disk, 2 * MIB, (b"a" * 512 + b"x" * 3584) * 20)
+
+
 def a_refill_frees_a_file_that_cannot_erase(disk, args):
     """Otherwise the old data would take the snapshot's space, and outlast its destruction."""
     Model(disk, args.build)
@@ -341,7 +364,7 @@ def main():
             adoption_after_a_crash_has_every_write, a_start_without_a_log_keeps_the_last_writes,
             adoption_ignores_torn_changes, a_backup_gets_no_writes_of_the_crashed_node,
             a_start_without_an_index_changes_no_backup, a_refill_frees_a_file_that_cannot_erase,
-            freeing_spares_the_stored_table)),
+            a_killed_start_keeps_the_last_writes, freeing_spares_the_stored_table)),
         part(a_large_disk_is_trimmed, 4096 * GIB, (), totem=TOTEM)])
 
 

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define RECENT_STEP     (1u << 20)  /**< a file grows by so much between checks for room [bytes] */
@@ -78,6 +79,17 @@ void cn_recent_clear(void)
 	if (had_changes) {
 		(void)store_head();
 	}
+}
+
+uint64_t cn_recent_space(void)
+{
+	uint64_t space = 0;
+	struct stat st;
+
+	for (uint64_t file = 0; file < 2; file++) {
+		space += fstat(recent_fds[file], &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+	}
+	return space;
 }
 
 void cn_recent_vouch(void)

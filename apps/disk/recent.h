@@ -41,6 +41,9 @@ bool cn_recent_replay(void (*take)(const struct cn_change *change, const void *d
 /** Stores the checksums, as is due after cn_table_begin() has emptied `table`. @role owner */
 void cn_recent_vouch(void);
 
+/** @return the space that the files take [bytes] @role any */
+uint64_t cn_recent_space(void);
+
 /** Forgets all changes. @role owner */
 void cn_recent_clear(void);
 

@@ -117,16 +117,16 @@ bool cn_reclaim_room(uint64_t offset, uint64_t len, bool is_applying)
 	 */
 	const uint64_t enough = is_applying ? cn_volume_free_space() + len : UINT64_MAX;
 
-	while (!cn_volume_has_space(offset, len)) {
+	while (!cn_volume_has_space(offset, len, 0)) {
 		if (cn_table_load() >= 100 || cn_volume_free_space() >= enough ||
 			!take_reclaim_step(CN_READ_BLOCKS_MAX, is_applying)) {
 			/* A write must not fail for the space of what only an adoption reads. */
-			if (!is_applying) {
+			if (!is_applying && cn_volume_has_space(offset, len, cn_recent_space())) {
 				pthread_mutex_lock(&cn_table_lock);
 				cn_recent_clear();
 				pthread_mutex_unlock(&cn_table_lock);
 			}
-			return cn_volume_has_space(offset, len);
+			return cn_volume_has_space(offset, len, 0);
 		}
 	}
 	return true;

@@ -186,7 +186,8 @@ bool cn_volume_erase(uint64_t block, uint64_t end, bool reserves)
 	const off_t len = (off_t)(is_device() ? len_within(block, end - block)
 					      : (end - block) * CN_BLOCK_LEN);
 	/* Asked first, since a range may always keep the space that it has. */
-	const bool has_space = reserves && cn_volume_has_space(block * CN_BLOCK_LEN, (uint64_t)len);
+	const bool has_space =
+		reserves && cn_volume_has_space(block * CN_BLOCK_LEN, (uint64_t)len, 0);
 
 	if (fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, from, len) != 0) {
 		return false;
@@ -230,9 +231,9 @@ uint64_t cn_volume_room(void)
 }
 
 /** Only the holes count. A long range that is mostly data would otherwise be refused in vain. */
-bool cn_volume_has_space(uint64_t offset, uint64_t len)
+bool cn_volume_has_space(uint64_t offset, uint64_t len, uint64_t freed)
 {
-	const uint64_t room = is_device() ? UINT64_MAX : cn_volume_room();
+	const uint64_t room = is_device() ? UINT64_MAX : cn_volume_room() + freed;
 	const uint64_t end = offset + len;
 	uint64_t needed = 0;
 
@@ -427,6 +428,11 @@ static enum cn_volume_origin resume(struct cn_index *index, uint64_t len)
 		index->is_outdated = cn_device_checkpoint().index < index->checkpoint.index;
 	}
 	return CN_VOLUME_CHECKPOINTED;
+}
+
+void cn_volume_discard(void)
+{
+	(void)unlinkat(dir_fd, "index", 0);
 }
 
 enum cn_volume_origin cn_volume_open(struct cn_index *ret)

@@ -49,6 +49,9 @@ int cn_volume_open_beside(const char *name);
 /** Only opens or makes it. @return its fd, or -1 @role owner */
 int cn_volume_try_beside(const char *name);
 
+/** Removes `index`, so that the other nodes fill the volume after the next start. @role any */
+void cn_volume_discard(void);
+
 /** Ends the node with the steps for adopting an image. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_image(void);
 
@@ -92,8 +95,12 @@ uint64_t cn_volume_next_hole(uint64_t block);
 /** @return true if the file system is too full to fill any hole @role any */
 bool cn_volume_is_nearly_full(void);
 
-/** @return false if filling this range's holes would leave the log too little space @role any */
-bool cn_volume_has_space(uint64_t offset, uint64_t len);
+/**
+ * @param freed bytes that count as free too
+ * @return false if filling this range's holes would leave the log too little space
+ * @role any
+ */
+bool cn_volume_has_space(uint64_t offset, uint64_t len, uint64_t freed);
 
 /** @return of the directory's file system [bytes]; UINT64_MAX if it does not tell @role any */
 uint64_t cn_volume_free_space(void);

@@ -20,6 +20,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/** The node's other clients wait for all unsent zero-copy messages, and for a full queue that takes
+ * seconds. So the markers form batches, of which at most two are unsent. */
+#define BATCH_MARKERS 240u
+#define BATCH_BYTES   65536u
+
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
 #define CHECK_NS 2000000u
 /** Most lag of the coarse clock. A heartbeat further ahead comes from another time namespace. */
@@ -510,18 +515,23 @@ void cn_conn_mark(struct cn_conn *c, uint16_t flags)
 	cn_lock_release(&s->submit_lock);
 }
 
-bool cn_conn_may_mark(struct cn_conn *c, uint32_t batch)
+static bool is_batch_full(const struct cn_conn_common *s)
+{
+	return s->n_markers >= BATCH_MARKERS || s->submit.head - s->batch_pos >= BATCH_BYTES;
+}
+
+bool cn_conn_may_mark(struct cn_conn *c)
 {
 	struct cn_conn_common *s = c->common;
 	bool may_mark;
 
 	lock_submit(c);
-	if (s->n_markers >= batch &&
+	if (is_batch_full(s) &&
 		s->submit.cap - cn_spsc_var_room(&s->submit) <= s->submit.head - s->batch_pos) {
 		s->batch_pos = s->submit.head;
 		s->n_markers = 0;
 	}
-	may_mark = s->n_markers < batch;
+	may_mark = !is_batch_full(s);
 	cn_lock_release(&s->submit_lock);
 	return may_mark;
 }

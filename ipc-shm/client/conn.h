@@ -149,8 +149,8 @@ bool cn_conn_has_backlog(struct cn_conn *c, bool *flag);
  */
 void cn_conn_mark(struct cn_conn *c, uint16_t flags);
 
-/** @return false if a further marker would begin a third unsent batch of this size. @role any */
-bool cn_conn_may_mark(struct cn_conn *c, uint32_t batch);
+/** @return false if a further marker would begin a third unsent batch. @role any */
+bool cn_conn_may_mark(struct cn_conn *c);
 
 /**
  * Asks the control thread and waits for its answer.

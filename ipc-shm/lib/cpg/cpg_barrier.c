@@ -8,15 +8,13 @@
 
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
+#include "rings/base/clock.h"
 
 #include <time.h>
 
-/** The node's other clients wait for all unsent zero-copy messages, and for a full queue that takes
- * seconds. So a marker of each batch waits until the batch before the last has been sent. */
-#define BATCH_MARKERS 240u
 /** A marker waits this long, since Corosync takes a burst without CS_ERR_TRY_AGAIN. */
-#define NAPS   2000u
-#define NAP_NS 50000L
+#define PATIENCE CN_MS(200)
+#define NAP_NS   50000L
 
 static bool takes_markers(const struct cn_conn *c)
 {
@@ -84,9 +82,11 @@ cs_error_t cn_cpg_barrier_begin(struct cn_cpg *h)
 	if (!cn_cpg_barrier_prepare(h)) {
 		return await_barrier(h);
 	}
-	for (unsigned i = 0; !cn_conn_may_mark(c, BATCH_MARKERS); i++) {
+	for (cn_ns deadline = 0; !cn_conn_may_mark(c);) {
 		(void)cn_aside_relieve(c); /* the messages may wait for events to go out */
-		if (i == NAPS) {
+		if (deadline == 0) {
+			deadline = cn_clock_now() + PATIENCE;
+		} else if (cn_clock_now() >= deadline) {
 			return cn_conn_is_dead(c, true) ? CS_ERR_LIBRARY : CS_ERR_TRY_AGAIN;
 		}
 		(void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);

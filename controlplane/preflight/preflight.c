@@ -271,9 +271,13 @@ enum cn_exit_status cn_preflight_state(
 			return files[i].status;
 		}
 	}
-	/* The start leaves an unused default alone if it cannot write there. */
+	/* If the start cannot write into an unused default, it stays in the former directory. */
 	(void)snprintf(path, sizeof path, "%s/ringid%s", c->state_dir, suffix);
-	err = c->may_stay_in_former && access(path, F_OK) != 0 ? 0 : can_keep_state(c->state_dir);
+	err = can_keep_state(c->state_dir);
+	if (c->may_stay_in_former && access(path, F_OK) != 0 &&
+		can_keep_state(c->former_state_dirs[0]) == 0) {
+		err = 0;
+	}
 	if (err != 0) {
 		(void)snprintf(errbuf, errlen,
 			"state directory %s: %s; the daemon must be able to write its ring id "

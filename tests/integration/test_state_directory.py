@@ -142,6 +142,20 @@ def container(args, command=("mount", "--bind"), **variables):
         h.resumes(ring)
 
 
+def second_volume(args):
+    """The state moves to a volume at /var/lib/coronet, so that the first one can go."""
+    with Host(args) as h:
+        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir old coronet; ln -s old corosync"])
+        ring = h.up()
+        h.paint()
+        h.stop()
+        h.run(1, ["mount", "-t", "tmpfs", "tmpfs", "/var/lib/coronet"])
+        ring = h.resumes(ring)
+        h.stop()
+        h.run(1, ["rm", "-r", "/var/lib/old", "/var/lib/corosync"])
+        h.resumes(ring)
+
+
 def later_volume(args):
     """Once the state is in /var/lib/coronet, a volume at /var/lib/corosync does not hide it."""
     with Host(args) as h:
@@ -229,6 +243,9 @@ def check_of_a_read_only_default(args):
     with Host(args) as h:
         h.run(1, ["sh", "-ec", "cd /var/lib; mkdir coronet empty; mount -o bind,ro empty coronet"])
         expect_equal("the check of an unused default", check(), 0)
+        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir corosync; mount -o bind,ro empty corosync"])
+        expect(check() != 0, "a node without any writable directory is accepted")
+        h.run(1, ["umount", "/var/lib/corosync"])
         h.path("/var/lib/empty/ringid_1").write_bytes(bytes(8))
         expect(check() != 0, "a default with a ring id is accepted")
 
@@ -260,7 +277,7 @@ if __name__ == "__main__":
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
         ("container with the unit",
          lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
-        ("later volume", later_volume), ("full disk", full_disk),
+        ("second volume", second_volume), ("later volume", later_volume), ("full disk", full_disk),
         ("other directory", other_directory),
         ("other directory after a return", lambda args: other_directory(args, True)),
         ("back over the link", back_over_the_link), ("package swap", package_swap),

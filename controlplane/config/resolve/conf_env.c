@@ -293,13 +293,23 @@ static bool has_ring_id(const char *path)
 	return found;
 }
 
+/** A sandbox also makes a mount point of the state directory, but on the same file system. */
+static bool mounts_own_state(void)
+{
+	struct stat own;
+	struct stat parent;
+
+	return stat(CN_CONF_STATE_DIR, &own) == 0 && stat("/var/lib", &parent) == 0 &&
+	       own.st_dev != parent.st_dev;
+}
+
 /** The package coronet-corosync links Corosync's directory to ours, which is no volume. */
 static bool mounts_corosync_state(void)
 {
 	return is_mount_or_link(CN_CONF_COROSYNC_STATE_DIR) &&
 	       access(CN_CONF_COROSYNC_STATE_DIR, W_OK) == 0 &&
 	       !is_same_directory(CN_CONF_COROSYNC_STATE_DIR, CN_CONF_STATE_DIR) &&
-	       !has_ring_id(CN_CONF_STATE_DIR);
+	       !mounts_own_state() && !has_ring_id(CN_CONF_STATE_DIR);
 }
 
 static bool has_read_only_state(void)

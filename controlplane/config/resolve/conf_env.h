@@ -15,7 +15,8 @@
 #define CN_CONF_STATE_DIR          "/var/lib/coronet"
 #define CN_CONF_COROSYNC_STATE_DIR "/var/lib/corosync"
 /** Follows the cause for which a state directory cannot be created. */
-#define CN_CONF_STATE_DIR_REMEDY "; write state_dir: PATH into the section system"
+#define CN_CONF_STATE_DIR_REMEDY \
+	"; repair it, or copy any state to PATH and write state_dir: PATH into the section system"
 
 struct cn_conf_job;
 
@@ -31,8 +32,8 @@ struct cn_conf_env {
 	bool is_embedded;        /**< the node runs in an application */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
-	/** Corosync's state directory is a mount point or a link, and ours has no ring id. So the
-	 * former may be a container's volume, and ours would end with the container. */
+	/** Corosync's state directory is a mount point or a link, and ours is no volume and has no
+	 * ring id. So the former may be a container's volume, and ours would end with it. */
 	bool mounts_corosync_state;
 	/** CN_CONF_STATE_DIR lies on a read-only mount, as under ProtectSystem=strict. */
 	bool has_read_only_state;

@@ -23,7 +23,8 @@ extern "C" {
  * Of a service, apply() gets the requests, ends of sessions and timers that the replicas applied.
  * It may call coronet_replica_reply(), _publish(), _wake_at(), _cancel_timer() and _identity() with
  * any handle; nothing is sent. They return what they did at the replicas if the replay begins with
- * the first write, with the snapshot, or with `sessions`.
+ * the first write, with the snapshot, or with `sessions`. `publishes` and `cancels_timers` count as
+ * set, so that a program which only replays need not know them.
  *
  * @param config `size`, `directory` and apply() are needed; `state_index`, `sessions`, `context`,
  *   the versions and the restore callbacks are used; the rest is ignored

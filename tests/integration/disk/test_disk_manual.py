@@ -16,7 +16,7 @@ import threading
 import harness
 import netns
 import vsrun
-from checks import expect, expect_equal, expect_kept, expect_safe
+from checks import expect, expect_equal, expect_safe
 from disk_site import ADDRESS, KEYS, NODES, Site, installed, section
 from nbd_client import Client
 from nbd_disk import loop_device
@@ -111,7 +111,9 @@ def block_device(args):
         site.client(1).write(GIB - 7, b"written")
         for node in NODES:
             site.client(node).expect(GIB - 7, b"written")
-            expect_kept("the device's end", site.shell(node, "tail -c 7 /dev/vg0/data"), "written")
+            # A part of a block reaches the device only with the next checkpoint.
+            vsrun.wait_for(lambda n=node: site.shell(n, "tail -c 7 /dev/vg0/data") == "written", 60,
+                           "the device's end lacks the write")
 
 
 def without_the_package(args):

@@ -222,14 +222,16 @@ def a_volume_that_is_ahead_fills_a_peer(disk, _args):
 
 
 def an_old_volume_gives_no_peer_its_bytes(disk, _args):
-    """The same, but node 1's volume is put back. Reads wait for node 2."""
+    """The same, but node 1's volume is put back. Node 3 keeps the blocks that have not changed
+    since it stopped. Reads of the others wait for node 2."""
     with Volumes(disk) as volumes:
         copies = leave_node_3_behind(volumes)
         die_ahead_of_the_checkpoint(volumes)
         volumes.put_back(copies)
         disk.start(1, 3)
         client = connect(disk, 3)
-        client.send(nbd.READ, 2 * MIB, length=4096)
+        client.expect(2 * MIB, volumes.content[2 * MIB:2 * MIB + 4096])
+        client.send(nbd.READ, length=4096)
         vsrun.wait_for(lambda: "wait for a sound copy" in disk.errors(3), 60, "no cause is logged")
         expect_safe(not select.select([client.socket], [], [], 1)[0], "the read is answered")
         disk.start(2)

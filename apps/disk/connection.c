@@ -466,8 +466,8 @@ static bool others_are_majority(void)
 
 /**
  * Has a damaged block repaired. If the other nodes are a majority, and none of them repairs, a
- * client is better served there than by waiting here, and only a refill can mend this node. A
- * client that only reads gets an error, since the node's end would cut off those that write.
+ * client is better served there than by waiting here. One that only reads gets an error, since
+ * the node's end would cut off the clients that write.
  *
  * @param n_alone counts this read's tries in a row without a peer
  * @return 0: read it again
@@ -487,12 +487,10 @@ static int await_repair(const struct cn_connection *client, const struct cn_read
 				cn_settings.dir, offset);
 			return -EIO;
 		}
-		cn_volume_discard();
 		cn_disk_exit(CN_EXIT_FAILED,
 			"cannot read byte %" PRIu64
 			" of the disk, and no other node has a table to "
-			"repair it from; move the clients, and start this node again, so that the "
-			"others fill it",
+			"repair it from; move the clients, and upgrade those nodes",
 			offset);
 	}
 	if (outcome == CN_REPAIR_LOST) {

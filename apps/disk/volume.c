@@ -223,17 +223,20 @@ bool cn_volume_is_nearly_full(void)
 	return cn_volume_free_space() <= SPACE_RESERVE && may_have_holes();
 }
 
+static uint64_t room_of(uint64_t free_len)
+{
+	return free_len - cn_disk_min(free_len, SPACE_RESERVE);
+}
+
 uint64_t cn_volume_room(void)
 {
-	const uint64_t free_len = cn_volume_free_space();
-
-	return free_len - cn_disk_min(free_len, SPACE_RESERVE);
+	return room_of(cn_volume_free_space());
 }
 
 /** Only the holes count. A long range that is mostly data would otherwise be refused in vain. */
 bool cn_volume_has_space(uint64_t offset, uint64_t len, uint64_t freed)
 {
-	const uint64_t room = is_device() ? UINT64_MAX : cn_volume_room() + freed;
+	const uint64_t room = is_device() ? UINT64_MAX : room_of(cn_volume_free_space() + freed);
 	const uint64_t end = offset + len;
 	uint64_t needed = 0;
 
@@ -428,11 +431,6 @@ static enum cn_volume_origin resume(struct cn_index *index, uint64_t len)
 		index->is_outdated = cn_device_checkpoint().index < index->checkpoint.index;
 	}
 	return CN_VOLUME_CHECKPOINTED;
-}
-
-void cn_volume_discard(void)
-{
-	(void)unlinkat(dir_fd, "index", 0);
 }
 
 enum cn_volume_origin cn_volume_open(struct cn_index *ret)

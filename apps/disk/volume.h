@@ -49,9 +49,6 @@ int cn_volume_open_beside(const char *name);
 /** Only opens or makes it. @return its fd, or -1 @role owner */
 int cn_volume_try_beside(const char *name);
 
-/** Removes `index`, so that the other nodes fill the volume after the next start. @role any */
-void cn_volume_discard(void);
-
 /** Ends the node with the steps for adopting an image. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_image(void);
 

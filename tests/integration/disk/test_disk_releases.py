@@ -254,24 +254,6 @@ def the_first_node_ends_at_a_bad_sector(disk, args):
         volumes.verify()
 
 
-def the_old_nodes_refill_the_first(disk, args):
-    """Its block has rotted, and 0.9.0 cannot send a single one."""
-    with Volumes(disk) as volumes:
-        start_old(disk, args)
-        upgrade(disk, 1)
-        volumes.write(3, 0, MIB)
-        volumes.trim_logs()
-        volumes.stop(1)
-        with volumes.paths[1].open("r+b") as f:
-            os.pwrite(f.fileno(), b"damage", 5000)
-        disk.start(1)
-        client = connect(disk, 1)
-        client.send(nbd.READ, length=MIB)
-        expect_end(disk, 1, "move the clients")
-        disk.start(1)
-        volumes.verify()
-
-
 def a_damaged_donor_strands_no_old_node(disk, args):
     """Node 3 runs 0.9.0, and needs a snapshot while only node 1 can give one."""
     with Volumes(disk) as volumes:
@@ -369,7 +351,7 @@ def main():
         an_outdated_volume_gets_no_hashes, two_old_files_outvote_nobody,
         the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
         a_damaged_donor_strands_no_old_node, a_new_disk_beside_an_unfenced_node,
-        an_unfenced_disk_is_upgraded, the_old_nodes_refill_the_first)] + [
+        an_unfenced_disk_is_upgraded)] + [
         part(function, 8 * SIZE, (), totem=TOTEM) for function in (
             a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,
             volumes_are_put_back_during_their_migration,

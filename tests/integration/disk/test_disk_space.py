@@ -116,12 +116,12 @@ def a_write_gets_the_space_of_the_recent_changes(disk, _args):
         client.request(nbd.TRIM, 32 * MIB, length=4 * MIB)
 
 
-def a_refused_write_spares_the_recent_changes(disk, _args):
+def a_refused_write_spares_the_recent_changes(disk, _args, free_mib=60, length=64 * MIB):
     """Their space would not help it, and an adoption needs them."""
     client = filled(disk, 8)
-    leave_free(disk, 60, 1)
     client.write(512, b"y" * 512)
-    client.request(nbd.ZERO, 32 * MIB, errno.ENOSPC, length=64 * MIB, flags=nbd.NO_HOLE)
+    leave_free(disk, free_mib, 1)
+    client.request(nbd.ZERO, 32 * MIB, errno.ENOSPC, length=length, flags=nbd.NO_HOLE)
     disk.kill_servers(*NODES)
     shutil.rmtree(disk.file(1, "replica"), ignore_errors=True)  # all but the mount point
     disk.file(1, "index").unlink()
@@ -131,9 +131,14 @@ def a_refused_write_spares_the_recent_changes(disk, _args):
     everywhere(disk, 0, b"x" * 512 + b"y" * 512)
 
 
+def a_refused_write_spares_them_within_the_reserve(disk, args):
+    a_refused_write_spares_the_recent_changes(disk, args, 20, 4096)
+
+
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, (), totem=TOTEM) for function in (
         a_full_file_system_ends_no_node, overwrites_take_no_space, zeros_keep_the_space_they_had,
         a_write_gets_the_space_of_a_trim, a_node_that_catches_up_gets_it_too,
         a_refill_gets_the_space_of_the_old_data, a_write_gets_the_space_of_the_recent_changes,
-        a_refused_write_spares_the_recent_changes)])
+        a_refused_write_spares_the_recent_changes,
+        a_refused_write_spares_them_within_the_reserve)])

@@ -21,9 +21,10 @@
 #include <unistd.h>
 
 /** The node's other clients wait for all unsent zero-copy messages, and for a full queue that takes
- * seconds. So the markers form batches, of which at most two are unsent. */
+ * seconds. So the markers form batches, of which at most two are unsent. A smaller batch would not
+ * fill a token's visit, and so lower the rate on a long path. */
 #define BATCH_MARKERS 240u
-#define BATCH_BYTES   65536u
+#define BATCH_BYTES   262144u
 
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
 #define CHECK_NS 2000000u

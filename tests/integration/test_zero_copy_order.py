@@ -65,7 +65,7 @@ def play_both_ways(play, messages):
     if n_sent != len(messages):
         handle, call, _ = messages[n_sent]
         unsent = sum(length for each, _, length in messages[:n_sent] if each == handle)
-        expect(call == "zcb" and unsent > 60000, f"message {n_sent} of {messages} was refused")
+        expect(call == "zcb" and unsent > 250000, f"message {n_sent} of {messages} was refused")
     expect_equal("the accepted messages", play(messages, False), len(messages))
 
 
@@ -95,8 +95,8 @@ def a_backlog_is_limited(args):
         for _ in range(3):
             n_sent = play([(OTHER, "zcb", SHORT), (1, "zcb", SHORT)] * 1000, True)
             expect(200 <= n_sent <= 1000, f"{n_sent} messages were accepted")
-        n_sent = play([(1, "zcb", 8192)] * 100, True)
-        expect(8 <= n_sent <= 17, f"{n_sent} messages of 8 KiB were accepted")
+        n_sent = play([(1, "zcb", 8192)] * 200, True)
+        expect(32 <= n_sent <= 65, f"{n_sent} messages of 8 KiB were accepted")
 
 
 def a_burst(args):

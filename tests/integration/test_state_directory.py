@@ -142,17 +142,21 @@ def container(args, command=("mount", "--bind"), **variables):
         h.resumes(ring)
 
 
-def second_volume(args):
-    """The state moves to a volume at /var/lib/coronet, so that the first one can go."""
+def two_volumes(args, lasting, other):
+    """The other volume ends with the container. Corosync's is in use before the second comes."""
+    def mount(name):
+        h.run(1, ["sh", "-ec", 'mkdir -p "$0"; mount -t tmpfs tmpfs "$0"', f"/var/lib/{name}"])
+
     with Host(args) as h:
-        h.run(1, ["sh", "-ec", "cd /var/lib; mkdir old coronet; ln -s old corosync"])
+        mount(lasting)
+        if lasting == "corosync":
+            h.up()
+            h.stop()
+        mount(other)
         ring = h.up()
         h.paint()
         h.stop()
-        h.run(1, ["mount", "-t", "tmpfs", "tmpfs", "/var/lib/coronet"])
-        ring = h.resumes(ring)
-        h.stop()
-        h.run(1, ["rm", "-r", "/var/lib/old", "/var/lib/corosync"])
+        mount(other)
         h.resumes(ring)
 
 
@@ -277,7 +281,9 @@ if __name__ == "__main__":
         ("container with a link", lambda args: container(args, ("ln", "-s"))),
         ("container with the unit",
          lambda args: container(args, STATE_DIRECTORY=unit_directory(args))),
-        ("second volume", second_volume), ("later volume", later_volume), ("full disk", full_disk),
+        ("two volumes, ours lasts", lambda args: two_volumes(args, "coronet", "corosync")),
+        ("two volumes, Corosync's lasts", lambda args: two_volumes(args, "corosync", "coronet")),
+        ("later volume", later_volume), ("full disk", full_disk),
         ("other directory", other_directory),
         ("other directory after a return", lambda args: other_directory(args, True)),
         ("back over the link", back_over_the_link), ("package swap", package_swap),

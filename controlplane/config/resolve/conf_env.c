@@ -303,13 +303,17 @@ static bool mounts_own_state(void)
 	       own.st_dev != parent.st_dev;
 }
 
-/** The package coronet-corosync links Corosync's directory to ours, which is no volume. */
+/**
+ * The package coronet-corosync links Corosync's directory to ours, which is no volume. Of two
+ * volumes one may end with the container, but one with a ring id has outlasted a run.
+ */
 static bool mounts_corosync_state(void)
 {
 	return is_mount_or_link(CN_CONF_COROSYNC_STATE_DIR) &&
 	       access(CN_CONF_COROSYNC_STATE_DIR, W_OK) == 0 &&
 	       !is_same_directory(CN_CONF_COROSYNC_STATE_DIR, CN_CONF_STATE_DIR) &&
-	       !mounts_own_state() && !has_ring_id(CN_CONF_STATE_DIR);
+	       !has_ring_id(CN_CONF_STATE_DIR) &&
+	       (has_ring_id(CN_CONF_COROSYNC_STATE_DIR) || !mounts_own_state());
 }
 
 static bool has_read_only_state(void)

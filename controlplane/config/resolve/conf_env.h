@@ -32,8 +32,8 @@ struct cn_conf_env {
 	bool is_embedded;        /**< the node runs in an application */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
-	/** Corosync's state directory is a mount point or a link, and ours is no volume and has no
-	 * ring id. So the former may be a container's volume, and ours would end with it. */
+	/** Corosync's state directory is a mount point or a link, and more likely than ours to
+	 * outlast a container. */
 	bool mounts_corosync_state;
 	/** CN_CONF_STATE_DIR lies on a read-only mount, as under ProtectSystem=strict. */
 	bool has_read_only_state;

@@ -464,10 +464,18 @@ static bool others_are_majority(void)
 	return 2 * status.current > status.voters + 2;
 }
 
+static bool is_unreadable(uint64_t offset)
+{
+	uint8_t bytes[CN_BLOCK_LEN];
+
+	return !cn_volume_read(bytes, offset / CN_BLOCK_LEN, 1, CN_FROM_MEDIUM);
+}
+
 /**
  * Has a damaged block repaired. If the other nodes are a majority, and none of them repairs, a
- * client is better served there than by waiting here. One that only reads gets an error, since
- * the node's end would cut off the clients that write.
+ * client that only reads gets an error. For one that writes, a failing medium ends the node, so
+ * that the client moves. Wrong bytes only make it wait: they must not cost a voter, and a refill
+ * would replace all verified blocks by the others' unverified ones.
  *
  * @param n_alone counts this read's tries in a row without a peer
  * @return 0: read it again
@@ -487,11 +495,13 @@ static int await_repair(const struct cn_connection *client, const struct cn_read
 				cn_settings.dir, offset);
 			return -EIO;
 		}
-		cn_disk_exit(CN_EXIT_FAILED,
-			"cannot read byte %" PRIu64
-			" of the disk, and no other node has a table to "
-			"repair it from; move the clients, and upgrade those nodes",
-			offset);
+		if (is_unreadable(offset)) {
+			cn_disk_exit(CN_EXIT_FAILED,
+				"cannot read byte %" PRIu64
+				" of the disk, and no other node has a table to "
+				"repair it from; move the clients, and upgrade those nodes",
+				offset);
+		}
 	}
 	if (outcome == CN_REPAIR_LOST) {
 		nbdkit_error("%s: a read fails at byte %" PRIu64 ", since %s", cn_settings.dir,

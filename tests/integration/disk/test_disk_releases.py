@@ -254,6 +254,30 @@ def the_first_node_ends_at_a_bad_sector(disk, args):
         volumes.verify()
 
 
+def the_first_node_stays_at_a_wrong_block(disk, args):
+    """The read waits for the second upgrade, during which the other two nodes are the majority."""
+    with Volumes(disk) as volumes:
+        start_old(disk, args)
+        upgrade(disk, 1)
+        volumes.write(3, 5 * MIB, 4096)
+        volumes.write(3, 0, 4096)
+        volumes.stop(1)
+        with volumes.paths[1].open("r+b") as f:
+            os.pwrite(f.fileno(), b"damaged", 5 * MIB)
+        disk.start(1)
+        client = connect(disk, 1)
+        client.send(nbd.READ, 5 * MIB, length=4096)
+        # Each of these takes as long as the node would wait before its end.
+        for _ in range(2):
+            connect(disk, 1, b"readonly").request(nbd.READ, 5 * MIB, errno.EIO, length=4096)
+        expect(disk.servers[1].poll() is None, "it has ended")
+        disk.kill_servers(2)
+        volumes.write(3, 0, 4096)
+        upgrade(disk, 2)
+        expect_equal("the waiting read's error", client.error(), 0)
+        volumes.verify()
+
+
 def a_damaged_donor_strands_no_old_node(disk, args):
     """Node 3 runs 0.9.0, and needs a snapshot while only node 1 can give one."""
     with Volumes(disk) as volumes:
@@ -351,7 +375,7 @@ def main():
         an_outdated_volume_gets_no_hashes, two_old_files_outvote_nobody,
         the_first_node_ends_at_a_bad_sector, a_migration_without_room_changes_nothing,
         a_damaged_donor_strands_no_old_node, a_new_disk_beside_an_unfenced_node,
-        an_unfenced_disk_is_upgraded)] + [
+        an_unfenced_disk_is_upgraded, the_first_node_stays_at_a_wrong_block)] + [
         part(function, 8 * SIZE, (), totem=TOTEM) for function in (
             a_migrating_node_is_a_voter, a_passing_read_error_loses_nothing,
             volumes_are_put_back_during_their_migration,

@@ -51,6 +51,8 @@ OTHER_SCHEDULE = {
     # Their daemons need all CPUs.
     "integration/test_hot_defaults.py": When.ALONE,
     "integration/test_many_nodes.py": When.ALONE,
+    # A sender that shares its CPU makes no bursts that overflow a port.
+    "integration/test_shared_ring.py": When.ALONE,
     # Its token timeout of 100 ms leaves no time to wait for a CPU.
     "integration/replicas/test_full_links.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.

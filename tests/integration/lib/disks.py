@@ -128,6 +128,7 @@ def private_numbers_beside(args, kind):
     with Disks(args, others={2: kind}) as c:
         c.start()
         c.wait_ring([1, 2, 3])
+        c.restart(3)  # a node 1 whose first ring was late has reserved more numbers than node 3
         c.fault(1, "write")
         rings = [c.restart(3)]
         expect("the private number of the first start", rings[0]["seq"] % BLOCK, BLOCK // 2 + 1)

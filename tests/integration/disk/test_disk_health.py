@@ -54,12 +54,21 @@ class Probes(contextlib.ExitStack):
         return subprocess.run(["nbdinfo", "--no-content", self.disk.uri(1, export)], text=True,
                               capture_output=True, timeout=60, check=False)
 
+    def read_status(self):
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                self.status = self.systemd.recv(4096).decode()
+
+    def kill(self):
+        """Kills node 1's server. Its last status must not pass for that of the next one."""
+        self.disk.kill_servers(1)
+        self.read_status()
+        self.status = ""
+
     def expect_condition(self, *phrases):
         """Waits until systemd has been told all this. NBD must then tell it too."""
         def is_told():
-            with contextlib.suppress(BlockingIOError):
-                while True:
-                    self.status = self.systemd.recv(4096).decode()
+            self.read_status()
             return all(phrase in self.status for phrase in ("STATUS=Replica 1 of disk", *phrases))
 
         vsrun.wait_for(is_told, 30, lambda: f"the unit's status is {self.status!r}")
@@ -77,7 +86,7 @@ def a_barred_node_gives_the_export_up(disk, args):
     disk.plugins = dict.fromkeys(NODES, released_plugin(disk, args))
     with Probes(disk, args) as probes:
         Volumes(disk).await_checkpoints(1)
-        disk.kill_servers(1)
+        probes.kill()
         with disk.file(1, "volume").open("r+b") as f:
             os.pwrite(f.fileno(), b"D", 65536)
         del disk.plugins[1]
@@ -92,7 +101,7 @@ def a_barred_node_gives_the_export_up(disk, args):
         for export in "", "snapshot":
             expect(probes.nbdinfo(export).returncode != 0, f"the export {export!r} takes a client")
         expect("a client is refused: Replica 1" in disk.errors(1), "the log has no cause")
-        disk.kill_servers(1)
+        probes.kill()
         shutil.rmtree(disk.dir(1))
         disk.start(1)
         expect_equal("the check after the repair", check(), 0)

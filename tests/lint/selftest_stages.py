@@ -130,20 +130,20 @@ def totals(clone):
 
 
 def deadline(clone):
-    """After 86 minutes nothing begins. That fails CI, but not a run whose user has asked for the
+    """After 88 minutes nothing begins. That fails CI, but not a run whose user has asked for the
     deadline. The command that the report gives runs the rest."""
-    status, text, started = clone.run(".ci/run", vm="echo 5040 >out/late")
+    status, text, started = clone.run(".ci/run", vm="echo 5160 >out/late")
     expect((status, started[-1]), (0, "system"), text)
-    status, text, started = clone.run(".ci/run", vm="echo 5161 >out/late")
+    status, text, started = clone.run(".ci/run", vm="echo 5281 >out/late")
     expect((status, text.splitlines()[-1], started[-1], re.findall(r"LEFT OUT (\w+)", text)),
            (1, "6 passed, 2 failed", "vm", ["dpdk", "system"]), text)
-    status, text, _ = clone.run(".ci/run vm dpdk", vm="echo 5161 >out/late")
+    status, text, _ = clone.run(".ci/run vm dpdk", vm="echo 5281 >out/late")
     expect((status, text.splitlines()[-1]), (1, "2 passed, 1 failed"), text)
-    status, text, _ = clone.run("CI= tests/run --ci --deadline '+1 hour'", vm="echo 5161 >out/late")
+    status, text, _ = clone.run("CI= tests/run --ci --deadline '+1 hour'", vm="echo 5281 >out/late")
     expect((status, text.splitlines()[-1]), (0, "6 passed, 0 failed"), text)
     status, text, started = clone.run(text.splitlines()[-2])
     expect((status, started), (0, ["dpdk", "system"]), text)
-    status, text, _ = clone.run(".ci/run", vm="echo 5161 >out/late; exit 1")
+    status, text, _ = clone.run(".ci/run", vm="echo 5281 >out/late; exit 1")
     expect((status, text.splitlines()[-1]), (1, "5 passed, 3 failed"), text)
     status, text, started = clone.run(f"tests/run --ci --deadline @{time.time():.0f}", late="9")
     expect((status, started, "building" in text), (1, [], False), text)

@@ -28,9 +28,9 @@ from report import FAILED, KNOWN, LEFT_OUT, NOT_RUN, PASSED, PASSED_BEFORE, Resu
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
 TIMEOUT, TIMEOUT_FULL = 3600, 7200
-# A short form that still runs so long after the deadline is ended, and fails [s]. Otherwise CI
-# would stop the whole job, and the report would be lost.
-GRACE = 3 * 60
+# In CI, a short form that still runs so long after the deadline is ended, and fails [s]. Otherwise
+# CI would stop the whole job, and the report would be lost.
+GRACE = 60 if builds.IS_CI else math.inf
 # A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
 # computes for 10 s can take minutes.
 MESON_TIMEOUT_FACTOR = 20

@@ -182,6 +182,8 @@ void cn_durable_snapshot_tick(struct cn_durable *d);
 
 /* snapshot_turn.c */
 
+/** @return whether this replica keeps its snapshots apart from the other voters'. @role owner */
+bool cn_durable_takes_turns(const struct cn_durable *d);
 /** @return the log after which a voter takes its next snapshot; 0: it takes no turns. @role owner
  */
 uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d);

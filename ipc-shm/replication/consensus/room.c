@@ -158,6 +158,13 @@ bool cn_durable_room_is_short(const struct cn_durable *d)
 	       !awaits_trim(&d->log);
 }
 
+/* The other half of the margin in `is_near` stays for the log that comes during the snapshot. */
+bool cn_durable_room_lets_wait(const struct cn_durable *d)
+{
+	return free_len(d) > next_snapshot_len(d) + cn_durable_applied_log_len(d) / 4 &&
+	       !shortage_stops_log(d);
+}
+
 /*
  * A byte of log counts two and a half times in `is_near` above. The files' present length jumps by
  * segments, so this takes the most that they have beside the snapshot and its log: the three

@@ -56,6 +56,8 @@ bool cn_durable_room_fits_snapshot(const struct cn_durable *d);
 
 /** @return whether a snapshot is due early, for lack of room. @role owner */
 bool cn_durable_room_is_short(const struct cn_durable *d);
+/** @return whether a snapshot that is due has room to wait for a peer's. @role owner */
+bool cn_durable_room_lets_wait(const struct cn_durable *d);
 
 /** @return the log that a snapshot can be followed by before that [bytes]. @role owner */
 uint64_t cn_durable_room_round_len(const struct cn_durable *d);

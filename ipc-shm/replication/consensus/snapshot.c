@@ -253,9 +253,8 @@ static void take(struct cn_durable *d)
 
 	if (d->config.own_state) {
 		take_external(d);
-	} else if (s->reader != CN_READER_NONE) {
-		return;
 	} else if (cn_durable_snapshot_open(d, CN_READER_DISK, &info)) {
+		cn_durable_claim_use(d);
 		s->info_len = d->apply.applied_len;
 		s->info_delivered = d->service.sessions.state.delivered;
 		cn_durable_file_begin(d, &info, false);
@@ -299,10 +298,13 @@ static void copy(struct cn_durable *d)
 void cn_durable_snapshot_tick(struct cn_durable *d)
 {
 	struct cn_durable_snapshot *s = &d->snapshot;
+	const bool is_due = cn_durable_file_idle(d) && d->apply.phase == CN_STATE_WHOLE &&
+			    d->receiver.phase == CN_RECEIVER_IDLE &&
+			    cn_durable_snapshot_is_due(d) && !cn_durable_room_bars_retry(d) &&
+			    cn_durable_reached(d, s->retry_at) &&
+			    (d->config.own_state || s->reader == CN_READER_NONE);
 
-	if (cn_durable_file_idle(d) && d->apply.phase == CN_STATE_WHOLE &&
-		d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_snapshot_is_due(d) &&
-		!cn_durable_room_bars_retry(d) && cn_durable_reached(d, s->retry_at)) {
+	if (cn_durable_claim_tick(d, is_due)) {
 		take(d);
 	}
 	if (s->reader == CN_READER_DISK) {

@@ -6,8 +6,8 @@
  * Each voter reports the index of its last snapshot, and its *round*: the log after which it takes
  * the next at the latest. Those with newer snapshots follow this replica, and each needs one n-th
  * of the shortest round for itself. So a replica goes early when its followers would otherwise lack
- * that share. It never goes late, and so waits for no peer and takes no more disk space. Once the
- * voters are evenly spread, none goes early. Nothing is remembered, so that holds through restarts.
+ * that share. Once the voters are evenly spread, none goes early. Nothing is remembered, so that
+ * holds through restarts. Where turns coincide all the same, snapshot_claim.c decides.
  *
  * A pair takes no turns: each of its snapshots stops the commits, so they had better coincide.
  */
@@ -17,6 +17,14 @@
 static bool is_newer(const struct cn_durable_report *a, uint64_t index, uint32_t id)
 {
 	return a->snapshot.index != index ? a->snapshot.index > index : a->id > id;
+}
+
+bool cn_durable_takes_turns(const struct cn_durable *d)
+{
+	const struct cn_voters *voters = cn_durable_known_voters(d);
+
+	return !d->config.own_state && voters->n >= 3 &&
+	       cn_durable_is_voter(voters, d->log.state.replica);
 }
 
 uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d)
@@ -63,7 +71,7 @@ bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
 	uint64_t entry_len;
 	bool is_due;
 
-	if (d->config.own_state || voters->n < 3 || applied <= d->log.snapshot.point.index ||
+	if (!cn_durable_takes_turns(d) || applied <= d->log.snapshot.point.index ||
 		log_len * voters->n < d->host.limits.log_min) {
 		return false;
 	}
@@ -79,6 +87,5 @@ bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
 							  shortest / voters->n * place_of(d, r) >=
 						  r->snapshot.round_len;
 	}
-	return is_due && cn_durable_is_voter(voters, d->log.state.replica) &&
-	       cn_durable_room_fits_snapshot(d);
+	return is_due && cn_durable_room_fits_snapshot(d);
 }

@@ -5,6 +5,7 @@
 
 #include "ipc-shm/replication/consensus/direct/direct.h"
 #include "ipc-shm/replication/consensus/queue.h"
+#include "ipc-shm/replication/consensus/snapshot_claim.h"
 #include "ipc-shm/replication/sessions/buffer.h"
 
 /** Chunks of a snapshot on their way to the disk, and so also through the network. */
@@ -219,6 +220,7 @@ struct cn_durable_snapshot {
 	bool planned;            /**< with own_state: `info` waits for cn_durable_stored() */
 	uint32_t n_failures;     /**< of snapshots in a row */
 	cn_ns retry_at;
+	struct cn_durable_claim claim;
 	struct cn_durable_io io, chunk_io[CN_DURABLE_CHUNKS];
 	uint64_t n_submitted, n_written; /**< chunks of all files */
 	uint8_t *chunks;

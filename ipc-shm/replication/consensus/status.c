@@ -170,7 +170,8 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.awaits_snapshot = d->room.is_stalled,
 		.commit = d->reports.known,
 		.past = d->past.kept.report,
-		.snapshot = {d->log.snapshot.point.index, cn_durable_snapshot_round_len(d)},
+		.snapshot = {d->log.snapshot.point.index, cn_durable_snapshot_round_len(d),
+			cn_durable_has_claim(d)},
 		.conflict = d->versions.conflict,
 		.doubts = d->fitness.own.doubts,
 		.awaits_twin = cn_durable_awaits_twin(d),
@@ -203,7 +204,8 @@ uint64_t cn_durable_summary(const struct cn_durable_status *s)
 		       s->n_span_changes + s->snapshot.index)
 		       << 32 |
 	       s->base.reason << 24 | s->voters.n << 18 | s->base.state << 15 | s->doubts << 9 |
-	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
+	       (uint32_t)s->warning << 4 | (uint32_t)s->snapshot.has_claim << 3 |
+	       (uint32_t)s->waits_for_disk << 1 | s->is_copy;
 }
 
 void cn_durable_report(

@@ -69,6 +69,8 @@
 #define CN_TIME_KEEP_UP(d) CN_TIME_SHARE(d, 1, 1)
 /** The first pause after a failed callback or snapshot: 125 ms. */
 #define CN_TIME_CALLBACK_RETRY(d) CN_TIME_SHARE(d, 1, 8)
+/** A snapshot waits at most 5 s for its claim, since a peer that has one may hang. */
+#define CN_TIME_CLAIM(d) CN_TIME_SHARE(d, 5, 1)
 /** A snapshot that has filled the disk is retried after 5 minutes, even with no more room. */
 #define CN_TIME_FULL_RETRY(d) CN_TIME_SHARE(d, 300, 1)
 /** A callback that is not called again counts as failing for 30 s. */

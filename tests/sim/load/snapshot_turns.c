@@ -6,7 +6,8 @@
  * with 4 KiB for each MiB.
  *
  * W9: a serving replica begins no unasked snapshot within two such holds of another's, so that no
- * write waits for both. Snapshots that a lack of room forces take no turns.
+ * write waits for both. A hold ends with its process. Snapshots that a lack of room forces take no
+ * turns.
  */
 #include "tests/sim/load/snapshot_turns.h"
 
@@ -156,6 +157,7 @@ static void strike(enum fault fault)
 		if (fault == RESTART_ALL ||
 			(r == victim && fault != NO_FAULT && fault != REQUEST)) {
 			cn_bed_stop(r);
+			run.last = run.last == r ? NULL : run.last;
 			load(fault == ABSENCE ? below(128 * MIB) : 0);
 			if (fault == REFILL) {
 				cn_simfs_replace(r->fs);

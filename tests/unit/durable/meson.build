@@ -14,6 +14,9 @@ test('durable_forks', executable('test_durable_forks', 'test_durable_forks.c',
 test('durable_retention', executable('test_durable_retention', 'test_durable_retention.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_claims', executable('test_durable_claims', 'test_durable_claims.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_check', executable('test_durable_check', 'test_durable_check.c',
     dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

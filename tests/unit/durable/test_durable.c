@@ -531,7 +531,11 @@ static void a_ready_state_shows_the_outcome_of_unknown_writes(void **state)
 	begin_with_small_caches();
 	assert_int_equal(cn_durable_write(c->d, "", 0, NULL), CS_OK);
 	cn_bed_hold();
+	/* C's first request must find the log, or it would begin with an earlier snapshot. */
+	cn_durable_retain(a->d, 20 * 10000);
+	cn_durable_retain(b->d, 20 * 10000);
 	leave_c_behind();
+	assert_int_equal(cn_bed_status(c).base.reason, CORONET_REASON_NONE);
 	bed.watch = release_at_the_first_chunk;
 	bed.after_turn = note_when_c_is_ready;
 	cn_bed_run(CN_SEC(2));

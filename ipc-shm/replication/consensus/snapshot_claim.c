@@ -21,6 +21,13 @@ static bool peer_has_claim(const struct cn_durable *d)
 	return false;
 }
 
+/** A peer that is copying its state cannot report its claim to a replica that has just joined. */
+static bool has_heard_members(struct cn_durable *d)
+{
+	return d->reports.n + 1 >= d->group.n_members ||
+	       cn_durable_reached(d, d->group.changed_at + CN_TIME_CLAIM(d));
+}
+
 /** A replica that catches up holds no write, so it neither waits nor lets the others wait. */
 static bool needs_claim(const struct cn_durable *d)
 {
@@ -48,7 +55,7 @@ bool cn_durable_claim_tick(struct cn_durable *d, bool is_due)
 	if (c->phase == CN_CLAIM_NONE) {
 		*c = (struct cn_durable_claim){CN_CLAIM_WAITING, d->now + CN_TIME_CLAIM(d)};
 	}
-	if (c->phase == CN_CLAIM_WAITING && !peer_has_claim(d)) {
+	if (c->phase == CN_CLAIM_WAITING && !peer_has_claim(d) && has_heard_members(d)) {
 		c->phase = CN_CLAIM_MADE;
 	}
 	return c->phase == CN_CLAIM_GRANTED || cn_durable_reached(d, c->ends_at);

@@ -33,7 +33,7 @@ static bool ignore(void *env, const struct cn_desk_item *it)
 static void put(unsigned client, uint16_t type, uint16_t flags, const void *body, uint32_t len)
 {
 	struct cn_fake_client *f = &clients[client];
-	uint8_t *to;
+	uint8_t *to = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&f->prod, len, &to), 0);
 	memcpy(to, body, len);

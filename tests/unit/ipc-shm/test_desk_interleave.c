@@ -289,7 +289,7 @@ static void barrier__of_a_held_client__delays_nobody_until_it_resumes(void **sta
 
 static void put(unsigned client, uint16_t type, uint16_t flags, const void *body, uint32_t len)
 {
-	uint8_t *to;
+	uint8_t *to = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&clients[client].prod, len, &to), 0);
 	memcpy(to, body, len);

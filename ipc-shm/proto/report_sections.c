@@ -236,14 +236,14 @@ static void put_snapshot(struct cn_wr *w, const struct cn_report_sections *s)
 {
 	put_number(w, s->snapshot.index);
 	put_number(w, s->snapshot.round_len);
-	put_number(w, s->snapshot.has_claim);
+	put_number(w, s->snapshot.claim);
 }
 
 static void get_snapshot(struct cn_rd *rd, struct cn_report_sections *s)
 {
 	s->snapshot.index = get_number(rd);
 	s->snapshot.round_len = get_number(rd);
-	s->snapshot.has_claim = get_number(rd) != 0;
+	s->snapshot.claim = get_number(rd);
 }
 
 /** `get` reads zeros beyond the end of the body that was sent. */

@@ -99,7 +99,7 @@ struct cn_damage_report {
 struct cn_snapshot_report {
 	uint64_t index;     /**< of its last snapshot, or 0 */
 	uint64_t round_len; /**< the log after which it takes the next; 0: unknown [bytes] */
-	bool has_claim;     /**< it takes one now, and the other voters wait with theirs */
+	uint64_t claim;     /**< not 0: it takes one at this index, and the other voters wait */
 };
 
 struct cn_report_sections {

@@ -187,6 +187,8 @@ bool cn_durable_takes_turns(const struct cn_durable *d);
 /** @return the log after which a voter takes its next snapshot; 0: it takes no turns. @role owner
  */
 uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d);
+/** @return the applied log behind an index, by the mean length of the own entries. @role owner */
+uint64_t cn_durable_log_len_behind(const struct cn_durable *d, uint64_t index);
 /** @return whether a snapshot is due early, to keep the voters' apart. @role owner */
 bool cn_durable_has_snapshot_turn(const struct cn_durable *d);
 

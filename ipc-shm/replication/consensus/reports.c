@@ -100,7 +100,7 @@ void cn_durable_hear(
 
 		all->echo_ns = clock - CN_MIN(clock, r.clock_ns);
 		all->echo_at = d->host.clock(d->host.env);
-		if (r.sections.snapshot.has_claim) {
+		if (r.sections.snapshot.claim != 0) {
 			cn_durable_claim_delivered(d);
 		}
 	} else if (r.id != 0 && r.clock_ns != 0) {

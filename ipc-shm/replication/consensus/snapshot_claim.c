@@ -11,10 +11,19 @@
 
 #include "ipc-shm/replication/consensus/parts.h"
 
+/**
+ * A claim counts for three quarters of a voter's share of the log. Otherwise long copies would make
+ * evenly spread turns wait, until they reach the limit of can_wait() together.
+ */
 static bool peer_has_claim(const struct cn_durable *d)
 {
+	const uint64_t n_voters = cn_durable_known_voters(d)->n;
+	const uint64_t limit = cn_durable_snapshot_round_len(d) / 4 * 3;
+
 	for (uint32_t i = 0; i < d->reports.n; i++) {
-		if (d->reports.of[i].snapshot.has_claim) {
+		const uint64_t claim = d->reports.of[i].snapshot.claim;
+
+		if (claim != 0 && cn_durable_log_len_behind(d, claim) * n_voters < limit) {
 			return true;
 		}
 	}
@@ -42,21 +51,29 @@ static bool can_wait(const struct cn_durable *d)
 		       cn_durable_snapshot_round_len(d) + d->host.limits.log_min / 4;
 }
 
+/** The own state may be a second behind, which would make a new claim look old. */
+static uint64_t group_index(const struct cn_durable *d)
+{
+	return CN_MAX(d->apply.point.index, d->history.group_commit);
+}
+
 bool cn_durable_claim_tick(struct cn_durable *d, bool is_due)
 {
 	struct cn_durable_claim *c = &d->snapshot.claim;
 
-	if (c->phase == CN_CLAIM_USED ? cn_durable_reached(d, c->ends_at) : !is_due) {
+	if (c->phase == CN_CLAIM_USED ? is_due || cn_durable_reached(d, c->ends_at) : !is_due) {
 		c->phase = CN_CLAIM_NONE;
 	}
 	if (!is_due || !needs_claim(d) || !can_wait(d)) {
 		return is_due;
 	}
 	if (c->phase == CN_CLAIM_NONE) {
-		*c = (struct cn_durable_claim){CN_CLAIM_WAITING, d->now + CN_TIME_CLAIM(d)};
+		c->phase = CN_CLAIM_WAITING;
+		c->ends_at = d->now + CN_TIME_CLAIM(d);
 	}
 	if (c->phase == CN_CLAIM_WAITING && !peer_has_claim(d) && has_heard_members(d)) {
 		c->phase = CN_CLAIM_MADE;
+		c->index = group_index(d);
 	}
 	return c->phase == CN_CLAIM_GRANTED || cn_durable_reached(d, c->ends_at);
 }
@@ -75,12 +92,14 @@ void cn_durable_claim_use(struct cn_durable *d)
 	const cn_ns now = d->host.clock(d->host.env);
 
 	if (needs_claim(d)) {
-		d->snapshot.claim = (struct cn_durable_claim){CN_CLAIM_USED, now + (now - d->now)};
+		d->snapshot.claim = (struct cn_durable_claim){
+			CN_CLAIM_USED, group_index(d), now + (now - d->now)};
 	}
 }
 
-bool cn_durable_has_claim(const struct cn_durable *d)
+uint64_t cn_durable_claim_index(const struct cn_durable *d)
 {
-	return d->snapshot.claim.phase != CN_CLAIM_NONE &&
-	       d->snapshot.claim.phase != CN_CLAIM_WAITING;
+	const struct cn_durable_claim *c = &d->snapshot.claim;
+
+	return c->phase == CN_CLAIM_NONE || c->phase == CN_CLAIM_WAITING ? 0 : c->index;
 }

@@ -13,7 +13,8 @@ struct cn_durable_claim {
 		CN_CLAIM_GRANTED,
 		CN_CLAIM_USED
 	} phase;
-	cn_ns ends_at; /**< the wait for the grant, or a claim that is used */
+	uint64_t index; /**< the group's commit when it was made, or used */
+	cn_ns ends_at;  /**< the wait for the grant, or a claim that is used */
 };
 
 /** @param is_due an own snapshot could begin now. @return whether it may. @role owner */
@@ -22,7 +23,7 @@ bool cn_durable_claim_tick(struct cn_durable *d, bool is_due);
 void cn_durable_claim_delivered(struct cn_durable *d);
 /** The program has returned from the snapshot_begin() of an own snapshot. @role owner */
 void cn_durable_claim_use(struct cn_durable *d);
-/** @return whether the own report has a claim. @role owner */
-bool cn_durable_has_claim(const struct cn_durable *d);
+/** @return the claim for the own report, or 0. @role owner */
+uint64_t cn_durable_claim_index(const struct cn_durable *d);
 
 #endif

@@ -36,6 +36,15 @@ uint64_t cn_durable_snapshot_round_len(const struct cn_durable *d)
 		d->host.limits.log_min, CN_MIN(d->log.snapshot_len, cn_durable_room_round_len(d)));
 }
 
+uint64_t cn_durable_log_len_behind(const struct cn_durable *d, uint64_t index)
+{
+	const uint64_t applied = d->apply.point.index;
+	const uint64_t n_entries = applied - CN_MIN(applied, d->log.snapshot.point.index);
+
+	return cn_durable_applied_log_len(d) / CN_MAX(n_entries, 1u) *
+	       (applied - CN_MIN(applied, index));
+}
+
 /**
  * A peer's snapshot ahead of the own state means that this replica is catching up. A peer with a
  * far shorter round, as on a small disk, must not force its pace on the others.
@@ -68,7 +77,6 @@ bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
 	const uint64_t log_len = cn_durable_applied_log_len(d);
 	const uint64_t applied = d->apply.point.index;
 	uint64_t shortest;
-	uint64_t entry_len;
 	bool is_due;
 
 	if (!cn_durable_takes_turns(d) || applied <= d->log.snapshot.point.index ||
@@ -80,10 +88,8 @@ bool cn_durable_has_snapshot_turn(const struct cn_durable *d)
 	for (const struct cn_durable_report *r = d->reports.of; r < end; r++) {
 		shortest = follows(d, r) ? CN_MIN(shortest, r->snapshot.round_len) : shortest;
 	}
-	/* A peer's log is estimated by the mean length of the own entries. */
-	entry_len = log_len / (applied - d->log.snapshot.point.index);
 	for (const struct cn_durable_report *r = d->reports.of; r < end && !is_due; r++) {
-		is_due = follows(d, r) && entry_len * (applied - r->snapshot.index) +
+		is_due = follows(d, r) && cn_durable_log_len_behind(d, r->snapshot.index) +
 							  shortest / voters->n * place_of(d, r) >=
 						  r->snapshot.round_len;
 	}

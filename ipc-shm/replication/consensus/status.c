@@ -171,7 +171,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.commit = d->reports.known,
 		.past = d->past.kept.report,
 		.snapshot = {d->log.snapshot.point.index, cn_durable_snapshot_round_len(d),
-			cn_durable_has_claim(d)},
+			cn_durable_claim_index(d)},
 		.conflict = d->versions.conflict,
 		.doubts = d->fitness.own.doubts,
 		.awaits_twin = cn_durable_awaits_twin(d),
@@ -199,12 +199,12 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 
 uint64_t cn_durable_summary(const struct cn_durable_status *s)
 {
-	/* Epochs, sets, changes and snapshots only grow, so their sum changes with each. */
+	/* Epochs, sets, changes, snapshots and claims grow, so their sum changes with each. */
 	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->past.differed_at +
-		       s->n_span_changes + s->snapshot.index)
+		       s->n_span_changes + s->snapshot.index + s->snapshot.claim)
 		       << 32 |
 	       s->base.reason << 24 | s->voters.n << 18 | s->base.state << 15 | s->doubts << 9 |
-	       (uint32_t)s->warning << 4 | (uint32_t)s->snapshot.has_claim << 3 |
+	       (uint32_t)s->warning << 4 | (uint32_t)(s->snapshot.claim != 0) << 3 |
 	       (uint32_t)s->waits_for_disk << 1 | s->is_copy;
 }
 

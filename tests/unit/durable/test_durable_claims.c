@@ -81,15 +81,20 @@ static void snapshots_that_were_close_spread_again(void **state)
 	}
 }
 
-static void let_b_wait_for_c(void)
+static void let_c_hang_in_its_copy(void)
 {
 	begin_with_slow_copies();
 	c->snapshot_cost = CN_SEC(60);
 	make_due(c);
 	cn_bed_run(CN_MS(10));
+	assert_int_equal(c->n_snapshots, 1);
+}
+
+static void let_b_wait_for_c(void)
+{
+	let_c_hang_in_its_copy();
 	make_due(b);
 	cn_bed_run(CN_SEC(2));
-	assert_int_equal(c->n_snapshots, 1);
 	assert_int_equal(b->n_snapshots, 0);
 }
 
@@ -116,8 +121,31 @@ static void a_wait_for_a_claim_costs_one_segment(void **state)
 	let_b_wait_for_c();
 	write_slowly(3);
 	assert_int_equal(b->n_snapshots, 0);
-	write_slowly(4);
+	b->d->host.limits.log_min = cn_durable_applied_log_len(b->d) * 3 / 4;
+	cn_bed_run(CN_MS(10));
 	assert_int_equal(b->n_snapshots, 1);
+}
+
+static void a_long_copy_delays_no_turn(void **state)
+{
+	(void)state;
+	let_c_hang_in_its_copy();
+	write_slowly(100 / 3);
+	make_due(b);
+	cn_bed_run(CN_MS(10));
+	assert_int_equal(b->n_snapshots, 1);
+}
+
+/** A snapshot that is due keeps every backup away. */
+static void a_replica_does_not_wait_for_its_own_claim(void **state)
+{
+	(void)state;
+	let_c_hang_in_its_copy();
+	cn_bed_run(CN_SEC(61));
+	c->snapshot_cost = 0;
+	write_slowly(21);
+	cn_bed_run(CN_MS(10));
+	assert_int_equal(c->n_snapshots, 2);
 }
 
 static void a_lack_of_room_ends_the_wait_for_a_claim(void **state)
@@ -152,6 +180,8 @@ int main(int argc, char **argv)
 		TEST(a_hung_peer_delays_a_snapshot_by_five_seconds),
 		TEST(a_claim_ends_with_its_process),
 		TEST(a_wait_for_a_claim_costs_one_segment),
+		TEST(a_long_copy_delays_no_turn),
+		TEST(a_replica_does_not_wait_for_its_own_claim),
 		TEST(a_lack_of_room_ends_the_wait_for_a_claim),
 		TEST(a_requested_snapshot_waits_for_no_claim),
 	};

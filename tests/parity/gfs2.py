@@ -84,6 +84,9 @@ class Gfs2(Fenced):
               file=self.guests[node].stdin, flush=True)
         self._await_console(node, mark)
 
+    def check_daemons(self):
+        """A guest's daemon is no process of this host, so only the play's figures show a crash."""
+
     def signal_host(self, node, number):
         """The guest's kernel traces its other processes, and does not expect them to stop."""
         if number == signal.SIGKILL:

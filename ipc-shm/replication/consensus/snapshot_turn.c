@@ -3,8 +3,8 @@
  * Voters take their snapshots in turn. A program may stop for the copy of its state, and equal logs
  * would make all replicas stop together.
  *
- * Each voter reports the index of its last snapshot, and its *round*: the log after which it takes
- * the next at the latest. Those with newer snapshots follow this replica, and each needs one n-th
+ * Each voter reports the index of its last snapshot, and its *round*: the log after which the
+ * next one is due. Those with newer snapshots follow this replica, and each needs one n-th
  * of the shortest round for itself. So a replica goes early when its followers would otherwise lack
  * that share. Once the voters are evenly spread, none goes early. Nothing is remembered, so that
  * holds through restarts. Where turns coincide all the same, snapshot_claim.c decides.

@@ -199,7 +199,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 
 uint64_t cn_durable_summary(const struct cn_durable_status *s)
 {
-	/* Epochs, sets, changes, snapshots and claims grow, so their sum changes with each. */
+	/* The summands only grow, so each shows in the sum. A claim also ends, so it has a bit. */
 	return (s->base.epoch + s->commit.epoch + s->commit.voters_index + s->past.differed_at +
 		       s->n_span_changes + s->snapshot.index + s->snapshot.claim)
 		       << 32 |
